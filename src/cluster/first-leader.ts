@@ -8,8 +8,8 @@ import { beforeLeaderLeaves, leaderMissesDa } from './da-turns.ts'
 interface NewCluster {
   readonly members: readonly Host[]
   readonly pace: Stopping['pace']
-  /** The leader's name while all members vote; else ''. */
-  leader(): Promise<string>
+  /** The leader's name while all members vote; else null. */
+  leader(): Promise<string | null>
 }
 
 /** Restarts a first leader that lacks earlier submissions, because only a follower reads DA. True when it did. */
@@ -19,12 +19,12 @@ export async function letLeaderReadDa(context: StepContext<unknown>, cluster: Ne
   const leader = await cluster.leader()
   const host = members.find(({ spec }) => spec.name === leader)
   // With a member lost, the restart of another one may cost the quorum.
-  if (host === undefined || members.length <= context.quorum) return false
+  if (leader === null || host === undefined || members.length <= context.quorum) return false
   if (!(await leaderMissesDa(context, { members, leader }))) return false
   await beforeLeaderLeaves(context, { members, leader }, true)
   // A later leader has read DA as a follower.
   if ((await cluster.leader()) !== leader) return false
-  context.tell(`${leader} was elected before it had read DA, so its DA-included height stays; restarting it`)
+  context.tell(`${leader} was elected before it had read DA, so finality is stuck on it; restarting it`)
   await withoutIntake(context, { who: [host], pace, until: 'empty' }, () =>
     runOk(context, host, restartUnit(host.spec.unit)),
   )

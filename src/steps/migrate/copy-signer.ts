@@ -13,7 +13,8 @@ import { done, fact, type Host, notYet } from '../../step/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 
 /**
- * signer.json goes from host to host through a pipe and never reaches the workstation's disk, argv, environment or log.
+ * Gives every peer the sequencer's key. signer.json goes from host to host through a pipe, and never
+ * reaches the workstation's disk, argv, environment or log.
  */
 export const copySigner: MigrationStep<'copySigner'> = {
   name: 'copySigner',
@@ -22,15 +23,7 @@ export const copySigner: MigrationStep<'copySigner'> = {
       ? 'copy nothing: the KMS holds the key'
       : `stream signer.json from ${source.spec.name} to ${peers.map((peer) => peer.spec.name).join(', ')} and compare digests`,
   ],
-  precheck: async (context) => {
-    const { source } = context
-    if (source.spec.kms !== undefined) return
-    const { proposerAddress } = readSigner(
-      signerOfPublicKey(await runOk(context, source, readPublicKey(source.spec))),
-    )
-    if (proposerAddress !== fact(context, 'check').proposerAddress)
-      throw contradiction(`${source.spec.name}: the key in signer.json is not the proposer of the chain`)
-  },
+  precheck: refuseWrongKey,
   apply: async (context) => {
     await sendKey(context)
     // The key is the last of the start files. The cutover gate shows what changes from now on.
@@ -38,16 +31,32 @@ export const copySigner: MigrationStep<'copySigner'> = {
     return {}
   },
   verify: async (context, measured) => {
-    if (measured === undefined) return notYet('the hosts may have no copy of their files yet')
+    if (measured === undefined) return notYet('evha may not have backed up the start files of the hosts yet')
     if (context.source.spec.kms !== undefined) return done({ sha256: '', copiedTo: [] })
     const wanted = await digestOn(context, context.source)
     if (wanted === undefined) return notYet(`${context.source.spec.name}: signer.json is not there`)
     const lacking = await peersWithout(context, wanted)
     if (lacking.length > 0)
-      return notYet(`${lacking.map((peer) => peer.spec.name).join(', ')}: signer.json is not the same`)
+      return notYet(
+        `${lacking.map((peer) => peer.spec.name).join(', ')}: signer.json differs from the sequencer's`,
+      )
     return done({ sha256: wanted, copiedTo: await copiedTo(context) })
   },
 }
+
+async function refuseWrongKey(context: MigrationContext): Promise<void> {
+  const { source } = context
+  if (source.spec.kms !== undefined) return
+  const { proposerAddress } = readSigner(
+    signerOfPublicKey(await runOk(context, source, readPublicKey(source.spec))),
+  )
+  if (proposerAddress !== fact(context, 'check').proposerAddress)
+    throw contradiction(`${source.spec.name}: the key in signer.json is not the proposer of the chain`)
+}
+
+/** Only the public key of signer.json leaves its host. */
+const readPublicKey = (spec: NodeSpec) =>
+  reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signerPath(spec)))
 
 /** Sends the key to each peer that lacks it. */
 export async function sendKey(context: MigrationContext): Promise<void> {
@@ -58,40 +67,6 @@ export async function sendKey(context: MigrationContext): Promise<void> {
   const lacking = await peersWithout(context, wanted)
   if (lacking.length > 0) await sendSigner(context, lacking, wanted)
 }
-
-/** Removes only the keys that evha copied; safe to repeat. */
-export async function removeCopies(context: MigrationContext): Promise<void> {
-  await onEach(context.peers, (peer) => runOk(context, peer, removeCopy(peer.spec)))
-}
-
-/** Written on a peer before its copy: a key without this mark was there before evha and is not removed. */
-const copiedMark = (spec: NodeSpec) => `${spec.paths.evha}/signer.copied`
-
-/** The names of the peers that hold a copy from evha, complete or not. */
-export async function copiedTo(context: MigrationContext): Promise<string[]> {
-  const marked = await onEach(context.peers, (peer) => fileExists(context, peer, copiedMark(peer.spec)))
-  return context.peers.map((peer) => peer.spec.name).filter((name) => marked[name] === true)
-}
-
-function removeCopy(spec: NodeSpec): Command {
-  return changes(
-    'remove the copy of signer.json',
-    script(
-      `rm -f "$1.evha-new"
-if [ -e "$2" ]; then
-  rm -f "$1"
-  sync "\${1%/*}"
-  rm -f "$2"
-fi`,
-      signerPath(spec),
-      copiedMark(spec),
-    ),
-  )
-}
-
-/** Only the public key of signer.json leaves its host. */
-const readPublicKey = (spec: NodeSpec) =>
-  reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signerPath(spec)))
 
 async function digestOn(context: MigrationContext, host: Host): Promise<string | undefined> {
   return readDigests(await runOk(context, host, digests([signerPath(host.spec)]))).get(signerPath(host.spec))
@@ -114,3 +89,33 @@ const sendSigner = (context: MigrationContext, peers: readonly Host[], sha256: s
       mark: copiedMark(spec),
     }),
   })
+
+/** Written on a peer before its copy: a key without this mark was there before evha and is not removed. */
+const copiedMark = (spec: NodeSpec) => `${spec.paths.evha}/signer.copied`
+
+/** The names of the peers that hold a copy from evha, complete or not. */
+async function copiedTo(context: MigrationContext): Promise<string[]> {
+  const marked = await onEach(context.peers, (peer) => fileExists(context, peer, copiedMark(peer.spec)))
+  return context.peers.map((peer) => peer.spec.name).filter((name) => marked[name] === true)
+}
+
+/** Removes only the keys that evha copied; safe to repeat. */
+export async function removeCopies(context: MigrationContext): Promise<void> {
+  await onEach(context.peers, (peer) => runOk(context, peer, removeCopy(peer.spec)))
+}
+
+function removeCopy(spec: NodeSpec): Command {
+  return changes(
+    'remove the copy of signer.json',
+    script(
+      `rm -f "$1.evha-new"
+if [ -e "$2" ]; then
+  rm -f "$1"
+  sync "\${1%/*}"
+  rm -f "$2"
+fi`,
+      signerPath(spec),
+      copiedMark(spec),
+    ),
+  )
+}

@@ -153,7 +153,7 @@ export interface MigrationFacts {
     readonly single?: SingleFiles
     /** Only goes from `apply` to `verify`. */
     readonly muteStores?: Readonly<Record<string, string | null>>
-    /** When it was weighed, epoch ms; identifies this rollback of the run. Absent in older journals. */
+    /** When the gate was prepared, epoch ms; identifies this rollback of the run. Absent in older journals. */
     readonly atMs?: number
     /** DA as it was read while the cluster ran; absent when it did not answer, and in older journals. */
     readonly da?: {

@@ -4,7 +4,7 @@ import { type BlockTimes, checkChain } from '../../cluster/converged.ts'
 import { firstThatAnswers } from '../../cluster/single/ask-da.ts'
 import type { HeaderBlob } from '../../evnode/da-blob.ts'
 import { fact } from '../../step/step.ts'
-import { notedBefore } from './cutover/stop-source.ts'
+import { headNotedBeforeStop } from './cutover/hold-users.ts'
 import type { MigrationContext } from './facts.ts'
 
 /** Three hours of Celestia; the first leader submits within a minute. */
@@ -31,7 +31,7 @@ export async function proveLinkOnDa(context: MigrationContext): Promise<BlockTim
     last ??= headers.value.find(({ header }) => header.height === height)
     first ??= headers.value.find(({ header }) => header.height === height + 1)
     if (last === undefined || first === undefined) continue
-    checkChain('DA', [last, first], [last, first], notedBefore(context))
+    checkChain('DA', [last, first], [last, first], headNotedBeforeStop(context))
     return { lastBlockTimeMs: timeMsOf(last), firstBlockTimeMs: timeMsOf(first) }
   }
   return null

@@ -17,7 +17,7 @@ import type { InstalledFile } from '../../host/files/install-file.ts'
 import { readNodeKeyPublic } from '../../host/install-identity.ts'
 import { allMembers, peerIdsOf, timingIn } from '../../host/members.ts'
 import { serviceUser } from '../../host/service-user.ts'
-import { readSourceFiles, type SourceFiles } from '../../host/source-files.ts'
+import { readSourceFiles, type SourceFiles, sha256 } from '../../host/source-files.ts'
 import { configPath, genesisPath, signerPath, staged, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach } from '../../step/run-command.ts'
@@ -35,6 +35,18 @@ export interface FilePlan {
 
 export const isUnit = ({ path }: InstalledFile, spec: NodeSpec) =>
   path === unitPath(spec) || path === staged(spec).unit
+
+export const isConfig = ({ path }: InstalledFile, spec: NodeSpec) =>
+  path === configPath(spec) || path === staged(spec).config
+
+/** The sha256 of one planned file of each host, by name. */
+export const plannedDigests = ({ nodes }: MigrationContext, plan: FilePlan, isWanted: typeof isUnit) =>
+  Object.fromEntries(
+    nodes.map(({ spec }) => [
+      spec.name,
+      sha256(plan.files[spec.name]?.find((file) => isWanted(file, spec))?.text ?? ''),
+    ]),
+  )
 
 export const unitIn = (files: readonly InstalledFile[] | undefined, spec: NodeSpec): string =>
   files?.find((file) => isUnit(file, spec))?.text ?? ''

@@ -1,117 +1,33 @@
 import { basename } from 'node:path'
 import { reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
-import type { FileChange } from '../../check/preflight/starts/changes.ts'
-import { copyEnvironment, copyPassphrase, modeAndOwner } from '../../cluster/member/copy-environment.ts'
-import { installContainer, makeContainer } from '../../cluster/member/install-container.ts'
+import { makeContainer } from '../../cluster/member/install-container.ts'
 import { readConfig } from '../../evnode/config/config.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { hasKeeper } from '../../evnode/unit/da-start.ts'
-import { environmentFiles } from '../../evnode/unit/environment.ts'
-import { containerDir } from '../../host/container/compose-file.ts'
 import { isContained } from '../../host/container/contained.ts'
-import { containerFiles } from '../../host/container/launcher.ts'
 import { beforeDir } from '../../host/files/before.ts'
 import { digests, readDigests, readSecretFile } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder } from '../../host/files/install-file.ts'
 import { fileExists } from '../../host/files/swap.ts'
-import { installBinary, installNodeKey } from '../../host/install-identity.ts'
-import { passphraseFileOf } from '../../host/service-user.ts'
+import { installNodeKey } from '../../host/install-identity.ts'
 import { sha256 } from '../../host/source-files.ts'
-import { digestIn, keepIfEdited, listStartFiles, versionIn } from '../../host/start-files/start-files.ts'
-import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { keepIfEdited } from '../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import {
   configPath,
   genesisPath,
   nodeKeyPath,
   permitDropInPath,
-  signerPath,
   unitPath,
 } from '../../host/systemd/unit-files.ts'
-import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, orNull, runOk } from '../../step/run-command.ts'
 import { fact, type Host } from '../../step/step.ts'
-import { sendKey } from './copy-signer.ts'
 import type { MigrationContext } from './facts.ts'
 import { type FilePlan, isUnit, nodeKeys, planFiles, withoutKey } from './plan-files.ts'
 
 // People and playbooks change the hosts while a run waits. The members' files follow the sequencer's, and the copied data stays.
-
-/** Has the digests of a member's evnode.yaml and unit, once evha has written others than the journal knows. */
-const preparedPath = ({ run }: MigrationContext, { paths }: NodeSpec) => `${paths.evha}/runs/${run}/prepared`
-
-/** The sha256 of the member's files as evha has last made them. */
-export async function preparedDigests(
-  context: MigrationContext,
-  host: Host,
-): Promise<{ config: string; unit: string }> {
-  const { name } = host.spec
-  const read = script('if [ -e "$1" ]; then cat "$1"; fi', preparedPath(context, host.spec))
-  const [config, unit] = (await runOk(context, host, reads('see which files evha has prepared', read))).split(
-    ' ',
-  )
-  const first = fact(context, 'preparePeers')
-  return { config: config || (first.configSha256[name] ?? ''), unit: unit ?? first.unitSha256[name] ?? '' }
-}
-
-/** Gives the peers what they share with the sequencer: binary, key, passphrase and environment. */
-export async function shareAgain(context: MigrationContext, changes: readonly FileChange[]): Promise<void> {
-  const { source, peers, runbook } = context
-  const { unit } = await readNodeFiles(context, source)
-  const { binarySha256, passphraseFile } = fact(context, 'check')
-  const earlier = (path: string) =>
-    digestIn(changes.find((one) => one.host === source && one.path === path)?.was ?? '')
-  const follow = async (peer: Host, from: string, to: string) => {
-    if (earlier(from) === '' || !(await fileExists(context, source, from))) return
-    const there = digestIn(versionIn(await listStartFiles(context, peer, [to]), to))
-    if (there !== earlier(from))
-      return there === '' ? undefined : context.tell(`${peer.spec.name} keeps its own ${to}`)
-    const [mode = '', owner = ''] = (await runOk(context, peer, modeAndOwner(to))).split(' ')
-    const mark = `${peer.spec.paths.evha}/sent.again`
-    await sendFile(context, source, [peer], {
-      name: from,
-      path: from,
-      sha256: digestInStream,
-      to: () => ({ path: to, owner, mode, mark }),
-    })
-    context.tell(`${peer.spec.name}: evha has copied the new ${to} from ${source.spec.name}`)
-  }
-  await onEach(peers, async (peer) => {
-    const { spec } = peer
-    if (!isContained(spec, unit))
-      await installBinary(
-        context,
-        source,
-        peer,
-        binarySha256,
-        runbook.copy.binary ? earlier(source.spec.binary) : '',
-      )
-    else if (earlier(containerFiles(containerDir(source.spec)).compose) !== '')
-      await installContainer(context, peer, unit)
-    for (const { path } of environmentFiles(unit)) await follow(peer, path, path)
-    if (runbook.copy.passphrase === true)
-      await follow(
-        peer,
-        passphraseFileOf(source.spec, passphraseFile),
-        passphraseFileOf(spec, passphraseFile),
-      )
-    const edit = changes.find((one) => one.host === peer && one.path === signerPath(spec))
-    if (edit !== undefined)
-      await runOk(
-        context,
-        peer,
-        keepIfEdited(context, spec, edit.path, [
-          digestIn(edit.was),
-          ...readDigests(await runOk(context, source, digests([signerPath(source.spec)]))).values(),
-        ]),
-      )
-  })
-  await copyPassphrase(context)
-  await copyEnvironment(context, unit)
-  await sendKey(context)
-}
 
 /** Makes each member's genesis, evnode.yaml and unit again from the sequencer's present ones. Returns what it has changed. */
 export async function prepareAgain(context: MigrationContext): Promise<string[]> {
@@ -140,7 +56,7 @@ async function installAgain(context: MigrationContext, host: Host, plan: FilePla
     files.find(({ path }) => path.endsWith(fileNames.config)),
     files.find((file) => isUnit(file, spec)),
   ]
-  const said: string[] = []
+  const notes: string[] = []
   for (const file of differing) {
     const { path } = file
     const made =
@@ -162,16 +78,16 @@ async function installAgain(context: MigrationContext, host: Host, plan: FilePla
     if (isEdited) await runOk(context, host, keepIfEdited(context, spec, path, []))
     await installInOrder(context, host, [file])
     if (isEdited)
-      said.push(
+      notes.push(
         `${spec.name}: evha has prepared ${path} again, and has kept the edited file beside it as *.evha-edited`,
       )
-    else if (file === config || file === unit) said.push(`${spec.name}: evha has prepared ${path} again`)
+    else if (file === config || file === unit) notes.push(`${spec.name}: evha has prepared ${path} again`)
   }
   await runOk(context, host, reloadUnits())
-  if (said.length > 0 && isContained(spec, plan.unit)) await makeContainer(context, host, unit?.text ?? '')
+  if (notes.length > 0 && isContained(spec, plan.unit)) await makeContainer(context, host, unit?.text ?? '')
   const text = `${sha256(config?.text ?? '')} ${sha256(unit?.text ?? '')}\n`
   await installInOrder(context, host, [{ path: preparedPath(context, spec), text, mode: 0o600, owner: '' }])
-  return said
+  return notes
 }
 
 /** A peer keeps the operator's edit, unless that has taken away what makes it this member. */
@@ -189,7 +105,24 @@ async function isStillMember(
   return (await orNull(context, async () => essentials(text))) === essentials(planned.text)
 }
 
-/** Before a way back takes a peer's unit and evnode.yaml. `replaced`: only where the peer had its own. */
+/** This file has the digests of a member's evnode.yaml and unit once evha has prepared them again; the journal has the first ones. */
+const preparedPath = ({ run }: MigrationContext, { paths }: NodeSpec) => `${paths.evha}/runs/${run}/prepared`
+
+/** The sha256 of the member's files as evha has last made them. */
+export async function preparedDigests(
+  context: MigrationContext,
+  host: Host,
+): Promise<{ config: string; unit: string }> {
+  const { name } = host.spec
+  const read = script('if [ -e "$1" ]; then cat "$1"; fi', preparedPath(context, host.spec))
+  const [config, unit] = (await runOk(context, host, reads('see which files evha has prepared', read))).split(
+    ' ',
+  )
+  const first = fact(context, 'preparePeers')
+  return { config: config || (first.configSha256[name] ?? ''), unit: unit ?? first.unitSha256[name] ?? '' }
+}
+
+/** Saves the operator's edits before an abort or a rollback takes a peer's unit and evnode.yaml. `replaced`: only where the peer had its own. */
 export async function keepPeerEdits(
   context: MigrationContext,
   peer: Host,

@@ -10,12 +10,11 @@ import { done, fact, type Host, notYet } from '../../step/step.ts'
 import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 import { onlyEmpty } from './gates/only-empty.ts'
-import { membersOf } from './members.ts'
-import { verified } from './verify-election.ts'
+import { membersOf, verifyCluster } from './members.ts'
 
 /**
- * Waits until the soak is over, and then for the watch, which ends this step when it finds a height that was signed
- * twice.
+ * Lets the cluster run for the soak time while the run's watch compares all signatures. The watch ends this step when it
+ * finds a height that was signed twice.
  */
 export const soak: MigrationStep<'soak'> = {
   name: 'soak',
@@ -25,32 +24,22 @@ export const soak: MigrationStep<'soak'> = {
     `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
   ],
   apply: async (context) => {
-    const { soakSeconds } = context.runbook.window
-    // The finish gate may wait for days, and a playbook may write the old files back meanwhile.
-    await onReachable(context, membersOf(context), async (host) => {
-      await runOk(context, host, installMemberFence(host.spec))
-      await guardIfPossible(context, host)
-    })
+    await protectMembers(context)
     const edits = await endRestoring(context, membersOf(context), 'keep')
     await orLeftToCheck(context, limitPorts)
-    const before = await lowestThatAnswers(context)
-    await context.sleep(soakSeconds * 1_000)
-    const after = await lowestAbove(context, before)
-    if (after <= before) {
-      const waited = soakSeconds + lazyMs(context) / 1_000
-      throw stuck(`no node made a block in ${waited} s; the lowest head is ${after}`)
-    }
+    await watchHeightsRise(context)
     const { daRead } = await context.watched()
     return { daChecked: daRead, ...edits }
   },
   changesOnly: (context) => endRestoring(context, membersOf(context), 'keep').then(() => undefined),
   verify: async (context, measured) => {
     if (measured?.daChecked === undefined) return notYet('the watch was interrupted')
-    const cluster = await verified(context, fact(context, 'verifyElection').notVoting)
-    if (typeof cluster === 'string') return notYet(cluster)
+    const verdict = await verifyCluster(context, fact(context, 'verifyElection').notVoting)
+    if (!verdict.done) return verdict
+    const cluster = verdict.output
     const { clients } = cluster
     const before = fact(context, 'verifyElection').clients
-    const reader = members(context).find(({ spec }) => spec.name === cluster.leader) ?? context.source
+    const reader = votingMembers(context).find(({ spec }) => spec.name === cluster.leader) ?? context.source
     const empty = await onlyEmpty(context, reader, cluster)
     return done({
       ...measured,
@@ -62,8 +51,25 @@ export const soak: MigrationStep<'soak'> = {
   },
 }
 
-const members = (context: MigrationContext): Host[] =>
-  membersOf(context).filter(({ spec }) => fact(context, 'verifyElection').notVoting[spec.name] === undefined)
+/** The finish gate may wait for days, and a playbook may write the old files back meanwhile. */
+async function protectMembers(context: MigrationContext): Promise<void> {
+  await onReachable(context, membersOf(context), async (host) => {
+    await runOk(context, host, installMemberFence(host.spec))
+    await guardIfPossible(context, host)
+  })
+}
+
+/** Waits for the soak time. Throws unless every voting member has a higher head afterwards. */
+async function watchHeightsRise(context: MigrationContext): Promise<void> {
+  const { soakSeconds } = context.runbook.window
+  const before = await lowestThatAnswers(context)
+  await context.sleep(soakSeconds * 1_000)
+  const after = await lowestAbove(context, before)
+  if (after <= before) {
+    const waited = soakSeconds + lazyMs(context) / 1_000
+    throw stuck(`no node made a block in ${waited} s; the lowest head is ${after}`)
+  }
+}
 
 /**
  * Leaves out silent members, which must answer at the end: with a 0 here, a chain that is down would seem to grow.
@@ -74,7 +80,7 @@ async function lowestThatAnswers(context: MigrationContext): Promise<number> {
 }
 
 /** The time beyond its interval that a lazy chain's block may need to reach every node. */
-const comesToAllMs = 10_000
+const propagationMs = 10_000
 
 /** The lowest head now. On a lazy chain whose heads have not risen above `before`, it waits until they have. */
 async function lowestAbove(context: MigrationContext, before: number): Promise<number> {
@@ -82,7 +88,7 @@ async function lowestAbove(context: MigrationContext, before: number): Promise<n
   const now = await lowest()
   if (now > before || lazyMs(context) === 0) return now
   context.tell(`no block came yet: ${lazyWords(context)}`)
-  const waits = { timeoutMs: lazyMs(context) + comesToAllMs, everyMs: 1_000 }
+  const waits = { timeoutMs: lazyMs(context) + propagationMs, everyMs: 1_000 }
   const risen = await until(context, waits, async () => {
     const height = await lowest()
     return height > before ? height : null
@@ -91,4 +97,7 @@ async function lowestAbove(context: MigrationContext, before: number): Promise<n
 }
 
 const heights = (context: MigrationContext): Promise<(number | null)[]> =>
-  Promise.all(members(context).map((host) => heightOf(context, host)))
+  Promise.all(votingMembers(context).map((host) => heightOf(context, host)))
+
+const votingMembers = (context: MigrationContext): Host[] =>
+  membersOf(context).filter(({ spec }) => fact(context, 'verifyElection').notVoting[spec.name] === undefined)

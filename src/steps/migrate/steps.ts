@@ -17,7 +17,8 @@ import { stopSource } from './cutover/stop-source.ts'
 import { warmPeers } from './cutover/warm-peers.ts'
 import type { MigrationSteps } from './facts.ts'
 import { finish } from './finish.ts'
-import { collectCommitEvidence, collectCutoverEvidence } from './gates/evidence.ts'
+import { collectCommitEvidence } from './gates/commit-evidence.ts'
+import { collectCutoverEvidence } from './gates/cutover-evidence.ts'
 import { collectFinishEvidence } from './gates/finish-evidence.ts'
 import { prepareAgain } from './prepare-again.ts'
 import { preparePeers } from './prepare-peers.ts'
@@ -34,19 +35,21 @@ import { stopWriters } from './watch/stop-writers.ts'
 
 /** One step for each name that the machine invokes; a missing one does not compile. */
 export const steps: MigrationSteps = {
+  // Preparation. The chain runs.
   check,
   preparePeers,
   copySigner,
   seedData,
   smoke: {
     ...smoke,
-    // The copy may have taken hours, and a trial that has failed is repeated after the operator's cure.
+    // The copy may have taken hours, and a trial that has failed is repeated after the operator's fix.
     apply: async (context) => {
       if (!context.dryRun) for (const line of await prepareAgain(context)) context.tell(line)
       return smoke.apply(context)
     },
   },
   weighCutover: collectCutoverEvidence,
+  // The cutover. The chain is down from `stopSource` to `startQuorum`, and `decide` is the point of no return.
   arm,
   fence,
   stopSource,
@@ -58,11 +61,14 @@ export const steps: MigrationSteps = {
   readDecision,
   startQuorum,
   startRest,
+  // The cluster runs.
   verifyElection,
   soak,
   weighFinish: collectFinishEvidence,
   finish,
+  // A height was signed twice.
   stopWriters,
+  // The abort: back to the single sequencer before the commit.
   killCopies,
   revokePermits,
   stopRaft,
@@ -73,6 +79,7 @@ export const steps: MigrationSteps = {
   startSource,
   seeBlock,
   tidy,
+  // The rollback: back to the single sequencer after the commit.
   weighRollback: collectRollbackEvidence,
   stopAll,
   forbidRaft,

@@ -1,18 +1,18 @@
 import { progressOf } from '../../chain/da/progress.ts'
-import { convergedIn, waitUntilConverged } from '../../cluster/converged.ts'
+import { waitUntilConverged } from '../../cluster/converged.ts'
 import { letLeaderReadDa } from '../../cluster/first-leader.ts'
 import { bootstrapAgain } from '../../cluster/member/trial/smoke.ts'
-import { probeMembers } from '../../cluster/members.ts'
 import { eventsSinceStart, replayedIn } from '../../evm/client-log.ts'
 import { wrongIn } from '../../evm/client-state.ts'
 import { clientOf } from '../../evm/execution.ts'
-import type { Verified } from '../../step/facts.ts'
-import { until } from '../../step/run-command.ts'
-import { done, fact, notYet } from '../../step/step.ts'
+import type { Replayed, Verified } from '../../step/facts.ts'
+import { done, fact } from '../../step/step.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from './facts.ts'
-import { expectedOf, membersOf } from './members.ts'
+import { expectedOf, membersOf, verifyCluster } from './members.ts'
+import { untilDone } from './until-done.ts'
 
+/** Waits until the members have elected a leader and continue the sequencer's chain. It restarts a member that does not join. */
 export const verifyElection: MigrationStep<'verifyElection'> = {
   name: 'verifyElection',
   plan: ({ nodes, source, facts }) => [
@@ -27,28 +27,21 @@ export const verifyElection: MigrationStep<'verifyElection'> = {
         ]),
   ],
   apply: async (context) => {
-    const notVoting = await converge(context)
-    const isRestarted = await firstLeaderReadsDa(context, notVoting)
-    return { notVoting: isRestarted ? await converge(context) : notVoting }
+    const notVoting = await waitForMembers(context)
+    const isRestarted = await restartLeaderIfBehindDa(context, notVoting)
+    return { notVoting: isRestarted ? await waitForMembers(context) : notVoting }
   },
   verify: async (context, measured) => {
-    let why = ''
-    const seen = await until(context, { timeoutMs: 1_000, everyMs: 250 }, async () => {
-      const look = await verified(context)
-      if (typeof look === 'object') return look
-      why = look
-      return null
-    })
-    if (seen !== null) return done(await withFigures(context, telling(context, seen)))
-    // The cluster continues without the members that could not be brought in; the gate and the report name them.
-    const without = await verified(context, measured?.notVoting ?? {})
-    return typeof without === 'object'
-      ? done(await withFigures(context, telling(context, without)))
-      : notYet(why)
+    const all = await untilDone(context, { timeoutMs: 1_000, everyMs: 250 }, () => verifyCluster(context))
+    if (all.done) return done(await reportOn(context, all.output))
+    // The cluster continues without the members that could not join; the gate and the report name them.
+    const joined = await verifyCluster(context, measured?.notVoting)
+    return joined.done ? done(await reportOn(context, joined.output)) : all
   },
 }
 
-const converge = (context: MigrationContext) =>
+/** Returns the members that have not joined, each with the reason. */
+const waitForMembers = (context: MigrationContext) =>
   waitUntilConverged(context, membersOf(context), {
     ...expectedOf(context),
     daAnswerMs: context.facts.weighCutover?.daAnswerMs,
@@ -56,10 +49,11 @@ const converge = (context: MigrationContext) =>
   })
 
 /**
- * A sequencer that has crashed may have included no block since. Every member gets that gap
- * with the store. A healthy one has long included the head of the check, and costs no wait.
+ * A sequencer that once crashed may have marked no block as DA-included since, and every member inherits that gap with
+ * the store. Only a follower reads DA, so the leader needs a restart then. A healthy chain has long included the head
+ * that `check` saw, and costs no wait. True when the leader was restarted.
  */
-async function firstLeaderReadsDa(
+async function restartLeaderIfBehindDa(
   context: MigrationContext,
   notVoting: Verified['notVoting'],
 ): Promise<boolean> {
@@ -68,55 +62,32 @@ async function firstLeaderReadsDa(
   const progress = await progressOf(context, members)
   if (progress.every(({ included, submitted }) => included >= Math.min(check.head, submitted))) return false
   const leader = async () => {
-    const cluster = await verified(context, notVoting)
-    return typeof cluster === 'string' ? '' : cluster.leader
+    const cluster = await verifyCluster(context, notVoting)
+    return cluster.done ? cluster.output.leader : null
   }
   return letLeaderReadDa(context, { members, pace: check, leader })
 }
 
-/**
- * A wrong client does not stop the run, because the cluster signs no height twice for it. But that client answers its
- * users wrongly.
- */
-function telling(context: MigrationContext, seen: Verified): Verified {
-  for (const [name, why] of wrongIn(seen.clients ?? {})) context.tell(`${name}: ${why}`)
-  return seen
-}
-
-const withFigures = async (
+async function reportOn(
   context: MigrationContext,
-  seen: Verified,
-): Promise<MigrationFacts['verifyElection']> => ({
-  ...(await withReplay(context, seen)),
-  ...(await seenUsers(context)),
-})
-
-/**
- * Adds what the leader replayed to its client: the chain waited for that, and it improves the next window's prediction.
- */
-async function withReplay(
-  context: MigrationContext,
-  seen: Verified,
+  cluster: Verified,
 ): Promise<MigrationFacts['verifyElection']> {
-  const leader = context.nodes.find(({ spec }) => spec.name === seen.leader)
-  if (leader === undefined || clientOf(context, leader) === null) return seen
-  const replayed = replayedIn(await eventsSinceStart(context, leader))
-  return replayed === null ? seen : { ...seen, replayed }
+  warnOfWrongClients(context, cluster)
+  const replayed = await replayOfLeader(context, cluster)
+  return { ...cluster, ...(replayed === null ? {} : { replayed }), ...(await seenUsers(context)) }
 }
 
-/** The cluster, or a sentence on what is still missing. `given`: members that do not count, and why. */
-export async function verified(
-  context: MigrationContext,
-  given: Readonly<Record<string, string>> = {},
-): Promise<Verified | string> {
-  const seen = await probeMembers(context, membersOf(context))
-  const counted = seen.filter(({ host }) => given[host.spec.name] === undefined)
-  const cluster = await convergedIn(context, counted, expectedOf(context))
-  if (typeof cluster === 'string') return cluster
-  return {
-    ...cluster,
-    notVoting: { ...fact(context, 'proveEqual').different, ...given },
-    hashContinuity: true,
-    firstClusterHeight: fact(context, 'stopSource').height + 1,
-  }
+/**
+ * An execution client on another chain does not stop the run, because the cluster signs no height twice for it. But that
+ * client gives its users wrong answers.
+ */
+function warnOfWrongClients(context: MigrationContext, { clients = {} }: Verified): void {
+  for (const [name, why] of wrongIn(clients)) context.tell(`${name}: ${why}`)
+}
+
+/** The blocks that the leader replayed to its client. The chain waited for them, so they improve the next prediction. */
+async function replayOfLeader(context: MigrationContext, cluster: Verified): Promise<Replayed | null> {
+  const leader = context.nodes.find(({ spec }) => spec.name === cluster.leader)
+  if (leader === undefined || clientOf(context, leader) === null) return null
+  return replayedIn(await eventsSinceStart(context, leader))
 }

@@ -21,7 +21,7 @@ import { Ground, key, shells } from './ground.ts'
 const startsAgain = ['is-active ev-node.service', 'start ev-node.service']
 
 test.each(shells)(
-  '%s: past its deadline it returns the decision, ends the guard, puts the key back, unfences and starts',
+  '%s: past its deadline it returns the decision, releases the store lock, puts the key back, unfences and starts',
   async (shell) => {
     const ground = new Ground()
     await ground.lockStore()

@@ -13,6 +13,7 @@ import { done, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { watchScript } from './dead-man.ts'
 
+/** Opens the window: from here on the hosts go back to the single sequencer by themselves if this workstation falls silent. */
 export const arm: MigrationStep<'arm'> = {
   name: 'arm',
   keepsJournal: 'first',
@@ -22,49 +23,31 @@ export const arm: MigrationStep<'arm'> = {
     `arm the dead-man switches on ${nodes.length} nodes: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation each goes back by itself`,
   ],
   apply: async (context) => {
-    const { source } = context
-    const beganMs = context.now()
-    const { atMs } = await pauseSubmissions(context, source, false)
-    const waitedMs = context.now() - beganMs
+    const daPause = await pauseDaSubmissions(context)
     await setStartHeights(context)
-    // If this attempt has gone back already, it stays so: the process that did it may still be at work.
-    const before = ['absent', 'other:returned']
-    const key = keyOf(context)
-    await runOk(context, source, readyDecision(source.spec, 'returned', key))
-    const written = await source.remote.run(changeDecision(source.spec, before, 'open', key), context.signal)
-    if (written.kind === 'finished' && written.exitCode !== 0) {
-      const stands = parseDecision(written.stdout)
-      if (stands?.run === key.run && stands.attempt === key.attempt)
-        throw stuck(
-          `${source.spec.name} has gone back by itself: its decision file says "${stands.decision}" for this attempt`,
-          '`evha resume` makes the next attempt',
-        )
-      throw contradiction(
-        `${source.spec.name}: the decision file says "${written.stdout.trim()}"; another migration is running there, or was committed`,
-      )
-    }
-    const { deadManSeconds } = context.runbook.window
-    await onEach(context.nodes, async (host) => {
-      const watch = watchScript(context, host, key)
-      await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
-      // The first beat shows that the host hears it, before the chain stops; the next ones come from the run's heartbeat.
-      await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
-    })
-    return { daPause: { atMs, waitedMs } }
+    await openDecision(context)
+    await armSwitches(context)
+    return { daPause }
   },
   verify: async (context, measured) => {
     const { source } = context
-    const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
+    const recorded = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
     const key = keyOf(context)
-    if (stands?.decision !== 'open' || stands.run !== key.run || stands.attempt !== key.attempt)
+    if (recorded?.decision !== 'open' || recorded.run !== key.run || recorded.attempt !== key.attempt)
       return notYet(`${source.spec.name}: the decision file is not open for this attempt`)
-    const unarmed = await notArmed(context)
+    const unarmed = await unarmedHosts(context)
     if (unarmed.length > 0) return notYet(`${unarmed.join(', ')}: the dead-man switch is not armed`)
     const bootIds = await onEach(context.nodes, (host) => runOk(context, host, bootId()))
     // The height from the gate will do: a rollback then reads from further back, and a silent DA costs the window nothing.
     const daHeight = context.facts.weighCutover?.daHeight ?? null
     return done({ epoch: key.epoch, bootIds, daHeight, ...measured })
   },
+}
+
+async function pauseDaSubmissions(context: MigrationContext) {
+  const beganMs = context.now()
+  const { atMs } = await pauseSubmissions(context, context.source, false)
+  return { atMs, waitedMs: context.now() - beganMs }
 }
 
 /** A sequencer that was just restarted opens its RPC in this time. */
@@ -86,8 +69,39 @@ async function setStartHeights(context: MigrationContext): Promise<void> {
   await onEach(context.nodes, (host) => runOk(context, host, setStartHeight(host.spec, height)))
 }
 
-/** Hosts whose dead-man is not armed for this attempt, or does not run. */
-async function notArmed(context: MigrationContext): Promise<string[]> {
+/** Writes "open" into the decision file. Throws when the file has another decision that still counts. */
+async function openDecision(context: MigrationContext): Promise<void> {
+  const { source } = context
+  // If this attempt has gone back already, it stays so: the process that did it may still be at work.
+  const before = ['absent', 'other:returned']
+  const key = keyOf(context)
+  await runOk(context, source, readyDecision(source.spec, 'returned', key))
+  const written = await source.remote.run(changeDecision(source.spec, before, 'open', key), context.signal)
+  if (written.kind !== 'finished' || written.exitCode === 0) return
+  const recorded = parseDecision(written.stdout)
+  if (recorded?.run === key.run && recorded.attempt === key.attempt)
+    throw stuck(
+      `${source.spec.name} has gone back by itself: its decision file says "${recorded.decision}" for this attempt`,
+      '`evha resume` makes the next attempt',
+    )
+  throw contradiction(
+    `${source.spec.name}: the decision file says "${written.stdout.trim()}"; another migration is running there, or was committed`,
+  )
+}
+
+async function armSwitches(context: MigrationContext): Promise<void> {
+  const key = keyOf(context)
+  const { deadManSeconds } = context.runbook.window
+  await onEach(context.nodes, async (host) => {
+    const watch = watchScript(context, host, key)
+    await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
+    // The first beat shows that the host hears it, before the chain stops; the next ones come from the run's heartbeat.
+    await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
+  })
+}
+
+/** Hosts whose dead-man switch is not armed for this attempt, or does not run. */
+async function unarmedHosts(context: MigrationContext): Promise<string[]> {
   const armed = await onEach(
     context.nodes,
     async (host) => (await runCommand(context, host, readArmed(host.spec, keyOf(context)))).exitCode === 0,

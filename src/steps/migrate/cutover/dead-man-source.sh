@@ -7,7 +7,7 @@
 #   restore_key      puts the signer key back
 #   permit_single    gives the durable permit for single mode
 #   start_sequencer  starts the old unit
-#   become_member    installs the member's config, key, unit and permit, and ends the guard
+#   become_member    installs the member's config, key, unit and permit, and releases the store's lock
 #   start_member     starts the unit if its Raft directory has the stamp of the trial start
 . dead-man-wait.sh
 

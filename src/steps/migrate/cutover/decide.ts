@@ -1,12 +1,14 @@
+import type { Decision } from '../../../base/names.ts'
 import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
 import { commitDecision, sourceChanged } from '../../../host/fence/commit-decision.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { onEach, runCommand, runOk, stuck } from '../../../step/run-command.ts'
 import { done, fact, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { hostsNamed } from '../members.ts'
 import { isRecent, measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
-import { hostsNamed } from './start-quorum.ts'
 
+/** The point of no return: changes the decision file on the source from open to committed. */
 export const decide: MigrationStep<'decide'> = {
   name: 'decide',
   plan: ({ source }) => [
@@ -16,29 +18,24 @@ export const decide: MigrationStep<'decide'> = {
     `change the decision file on ${source.spec.name} from open to committed, unless its fence, its guard or its boot id changed`,
   ],
   apply: async (context) => {
-    const { source } = context
     // These run at once, so that the chain waits for one round trip, not three.
     const [roundAtMs] = await Promise.all([
-      measuredLately(context),
+      ensureRecentRound(context),
       context.journalKept(),
-      disarmWarm(context).then(refuseActed),
+      disarmWarm(context).then(refuseFiredSwitches),
     ])
     // A slow host made the round too old.
     if (context.now() - roundAtMs > roundMaxMs) await measureAll(context)
-    const asked = await commit(context)
-    if (asked.exitCode === sourceChanged) throw stuck(`${source.spec.name}: ${asked.stdout.trim()}`)
-    // The file right after the change, still under its lock. If it was not changed, `verify` reads whose decision
-    // stands.
-    const decision = asked.exitCode === 0 ? parseDecision(asked.stdout)?.decision : undefined
+    const decision = await commitOrThrow(context)
     return decision === undefined ? undefined : { decision }
   },
   changesOnly: async (context) => {
     await disarmWarm(context)
-    await commit(context)
+    await sendCommit(context)
   },
   verify: (context, measured) =>
     measured?.decision === undefined
-      ? readIt(context)
+      ? verifyDecision(context)
       : Promise.resolve(done({ decision: measured.decision })),
   irreversible: 'from here the cluster may produce a block; the old sequencer may never produce alone again',
   keepsJournal: 'beside',
@@ -49,21 +46,14 @@ export const readDecision: MigrationStep<'readDecision'> = {
   name: 'readDecision',
   plan: ({ source }) => [`read the decision file on ${source.spec.name}`],
   apply: () => Promise.resolve(undefined),
-  verify: (context) => readIt(context),
+  verify: (context) => verifyDecision(context),
 }
 
-function commit(context: MigrationContext) {
-  const { source } = context
-  const bootId = fact(context, 'arm').bootIds[source.spec.name] ?? ''
-  return runCommand(context, source, commitDecision(source.spec, bootId, keyOf(context)))
-}
-
-async function readIt(context: MigrationContext): ReturnType<MigrationStep<'decide'>['verify']> {
-  const stands = parseDecision(await runOk(context, context.source, readDecisionFile(context.source.spec)))
-  const key = keyOf(context)
-  if (stands === null || stands.run !== key.run || stands.attempt !== key.attempt)
-    return notYet(`${context.source.spec.name}: the decision file is not about this attempt`)
-  return done({ decision: stands.decision })
+/** When the decisive round began: the one beside the warm start or for the gate if it is recent, or else a new one. */
+async function ensureRecentRound(context: MigrationContext): Promise<number> {
+  refuseSpentBudget(context, context.now())
+  const { roundAtMs } = fact(context, 'weighCommit')
+  return roundAtMs !== null && isRecent(roundAtMs, context.now()) ? roundAtMs : measureAll(context)
 }
 
 /**
@@ -77,14 +67,31 @@ function disarmWarm(context: MigrationContext): Promise<Record<string, string>> 
   return onEach(warm, (peer) => runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')))
 }
 
-function refuseActed(said: Readonly<Record<string, string>>): void {
-  const acted = Object.keys(said).filter((name) => said[name] !== 'armed')
-  if (acted.length > 0) throw stuck(`${acted.join(', ')}: its dead-man switch has stopped the waiting node`)
+function refuseFiredSwitches(said: Readonly<Record<string, string>>): void {
+  const fired = Object.keys(said).filter((name) => said[name] !== 'armed')
+  if (fired.length > 0) throw stuck(`${fired.join(', ')}: its dead-man switch has stopped the waiting node`)
 }
 
-/** When the decisive round began: the one beside the warm start or for the gate if it is recent, or else a new one. */
-async function measuredLately(context: MigrationContext): Promise<number> {
-  refuseSpentBudget(context, context.now())
-  const { roundAtMs } = fact(context, 'weighCommit')
-  return roundAtMs !== null && isRecent(roundAtMs, context.now()) ? roundAtMs : measureAll(context)
+/**
+ * Returns what the file says right after the change, still under its lock. Returns undefined if the file was not changed;
+ * `verify` then reads which decision it has. Throws when the source is no longer as it was measured.
+ */
+async function commitOrThrow(context: MigrationContext): Promise<Decision | undefined> {
+  const { exitCode, stdout } = await sendCommit(context)
+  if (exitCode === sourceChanged) throw stuck(`${context.source.spec.name}: ${stdout.trim()}`)
+  return exitCode === 0 ? parseDecision(stdout)?.decision : undefined
+}
+
+function sendCommit(context: MigrationContext) {
+  const { source } = context
+  const bootId = fact(context, 'arm').bootIds[source.spec.name] ?? ''
+  return runCommand(context, source, commitDecision(source.spec, bootId, keyOf(context)))
+}
+
+async function verifyDecision(context: MigrationContext): ReturnType<MigrationStep<'decide'>['verify']> {
+  const recorded = parseDecision(await runOk(context, context.source, readDecisionFile(context.source.spec)))
+  const key = keyOf(context)
+  if (recorded === null || recorded.run !== key.run || recorded.attempt !== key.attempt)
+    return notYet(`${context.source.spec.name}: the decision file is not about this attempt`)
+  return done({ decision: recorded.decision })
 }

@@ -10,8 +10,9 @@ import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../../step/run-command.ts'
 import { done, notYet } from '../../../step/step.ts'
 import type { MigrationStep } from '../facts.ts'
-import { notFencedIn } from './try-the-fence.ts'
+import { verifyFenced } from './try-the-fence.ts'
 
+/** Keeps the old sequencer from starting again. Its running process is left alone. */
 export const fence: MigrationStep<'fence'> = {
   name: 'fence',
   plan: ({ source }) => [
@@ -41,8 +42,8 @@ export const fence: MigrationStep<'fence'> = {
       inspectHostState(context, source),
       fileExists(context, source, key),
     ])
-    const open = notFencedIn(source, inspected)
-    if (open !== null) return notYet(open)
+    const fenced = verifyFenced(source, inspected)
+    if (!fenced.done) return fenced
     if (isInPlace) return notYet(`${source.spec.name}: the key is still at ${key}`)
     const { unit } = inspected
     if (unit.active !== 'active') return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)

@@ -32,7 +32,7 @@ export function joining(context: MigrationContext): readonly Command[] {
     changes('bring the swap to the disk', script('sync "$1" "$2"', spec.paths.units, spec.paths.evha)),
     reloadUnits(),
     allowRaft(spec),
-    // The guard ends last: a program that then opens the store outside the unit finds the member's config, not the
+    // The store lock is released last: a program that then opens the store outside the unit finds the member's config, not the
     // sequencer's.
     context.ops.endOfDetached(storeLockDir(context)),
   ]

@@ -6,9 +6,9 @@ import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { refuseWithoutQuorum } from '../gates/startable.ts'
 import { storeLockDir } from './store-lock.ts'
-import { notFencedIn } from './try-the-fence.ts'
+import { verifyFenced } from './try-the-fence.ts'
 
-/** The decision rests on measurements from one round, which may not be older than this. */
+/** A round is one inspection of all hosts at once. The decision rests on one round, which may not be older than this. */
 export const roundMaxMs = 2_000
 
 /** A round of 0.85 s at the gate has taken over 2 s beside starting nodes. */
@@ -41,7 +41,7 @@ export async function measureAll(context: MigrationContext): Promise<number> {
   }
   throw new EvhaError({
     kind: 'failed',
-    message: `the last round over all hosts took ${tookMs} ms, more than ${roundMaxMs} ms, so its results may be out of date`,
+    message: `the last inspection of all hosts took ${tookMs} ms, more than ${roundMaxMs} ms, so its results may be out of date`,
     changedAnything: 'no',
     retryable: true,
     hint: 'see which host is slow: `time ssh HOST uptime`; then `evha resume`',
@@ -71,16 +71,17 @@ export interface Warm {
 /** Inspects every host at once and throws the first condition that no longer holds. */
 export async function measureOnce(context: MigrationContext, warm: Warm): Promise<void> {
   const { source } = context
-  const [inspections, guard] = await Promise.all([
+  const [inspections, storeLock] = await Promise.all([
     onEach(context.nodes, async (host) => {
       const look = await inspectResources(context, host)
-      refuseOther(context, host, look, warm)
+      refuseUnexpectedState(context, host, look, warm)
       return look
     }),
     context.ops.statusOfDetached(source.remote, storeLockDir(context)),
   ])
   refuseWithoutQuorum(context, inspections, warm.warm)
-  if (guard.kind !== 'running') throw stuck(`${source.spec.name}: the guard of the store is gone`)
+  if (storeLock.kind !== 'running')
+    throw stuck(`${source.spec.name}: the process that held the lock on the store is gone`)
   const noted = fact(context, 'arm').bootIds
   const rebooted = Object.keys(noted).filter((name) => inspections[name]?.bootId !== noted[name])
   if (rebooted.length > 0) throw stuck(`${rebooted.join(', ')}: rebooted inside the window`)
@@ -89,7 +90,7 @@ export async function measureOnce(context: MigrationContext, warm: Warm): Promis
 /**
  * Throws unless the host is as the decision needs it: the source fenced and down, the warm peers up, all others down.
  */
-function refuseOther(
+function refuseUnexpectedState(
   context: MigrationContext,
   host: Host,
   look: HostInspection,
@@ -98,8 +99,8 @@ function refuseOther(
   const { name, unit: unitName } = host.spec
   const { unit } = look
   if (host === context.source) {
-    const open = notFencedIn(host, look)
-    if (open !== null) throw stuck(open)
+    const fenced = verifyFenced(host, look)
+    if (!fenced.done) throw stuck(fenced.why)
     if (unit.active !== 'inactive' || unit.invocation !== fact(context, 'fence').invocation)
       throw stuck(`${name}: ${unitName} was started again since the stop`)
     return

@@ -8,15 +8,11 @@ import { isUnitUp } from '../../../host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet, soonMs } from '../../../step/step.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
+import { hostsNamed } from '../members.ts'
 import { filesOf } from '../tried-files.ts'
 import { startPeer } from './start-peer.ts'
 
-/**
- * Block N+1 on a quorum takes 3 to 5 s from the last start and up to 30 s of P2P wait (node.md: Boot times, P2P wait);
- * a lazy chain's interval comes on top.
- */
-const firstBlockTimeoutMs = 90_000
-
+/** Starts the peer that completes the quorum, and waits for the first block of the cluster. The downtime ends here. */
 export const startQuorum: MigrationStep<'startQuorum'> = {
   name: 'startQuorum',
   plan: ({ quorum }) => [
@@ -26,19 +22,12 @@ export const startQuorum: MigrationStep<'startQuorum'> = {
     // Once a majority has the commit in its journal, the way forward no longer needs the source.
     await context.journalKept()
     const last = await startOneMore(context)
-    // The last start does not wait for this, because the warm nodes run with their present permits; a durable one
-    // counts at their next start. Their units are not enabled yet, so they could not start by themselves before that.
-    await onEach(hostsNamed(context, fact(context, 'warmPeers').warm), async (peer) => {
-      await runOk(context, peer, givePermit(peer.spec, 'raft', 'durable'))
-      await startAgain(context, peer)
-    })
-    const lazily = lazyWords(context)
-    if (lazily !== '') context.tell(lazily)
-    await awaitFirstQuorum(context, firstBlockOf(context), filesOf.member)
+    await keepWarmPeersUp(context)
+    await awaitFirstBlock(context)
     return last
   },
   verify: async (context, measured) => {
-    const wait = firstBlockOf(context)
+    const wait = firstBlockWait(context)
     const above = await quorumAbove(context, { ...wait, timeoutMs: soonMs })
     if (above === null) return notYet(`no quorum has block ${wait.above + 1} yet`)
     const last = measured?.last ?? lastStarted(context)
@@ -53,13 +42,6 @@ export const startQuorum: MigrationStep<'startQuorum'> = {
   irreversible: 'the cluster may have produced a block from the moment its quorum ran',
   keepsJournal: 'beside',
 }
-
-const firstBlockOf = (context: MigrationContext): QuorumWait => ({
-  // When no peer could be started, the source completes the quorum.
-  members: [...hostsNamed(context, fact(context, 'proveEqual').equal), context.source],
-  above: fact(context, 'stopSource').height,
-  timeoutMs: firstBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs),
-})
 
 /**
  * Starts the peer that completes the quorum: the first with proved content that is not warm, or the next one when it
@@ -97,16 +79,44 @@ async function joinsByItself(context: MigrationContext): Promise<boolean> {
   )
 }
 
+/**
+ * Makes the permits of the warm peers durable. The last start does not wait for this, because the warm peers run with their
+ * present permits; a durable one counts at their next start. Their units are not enabled yet, so they could not start by
+ * themselves before that.
+ */
+async function keepWarmPeersUp(context: MigrationContext): Promise<void> {
+  await onEach(hostsNamed(context, fact(context, 'warmPeers').warm), async (peer) => {
+    await runOk(context, peer, givePermit(peer.spec, 'raft', 'durable'))
+    await restartIfDown(context, peer)
+  })
+}
+
 /** Restarts a warm node that went down while evha was gone. */
-async function startAgain(context: MigrationContext, peer: Host): Promise<void> {
+async function restartIfDown(context: MigrationContext, peer: Host): Promise<void> {
   if (context.dryRun) return
   if (!(await isUnitUp(context, peer))) await startPeer(context, peer)
 }
 
-export function hostsNamed(context: MigrationContext, names: readonly string[]): Host[] {
-  return context.nodes.filter((host) => names.includes(host.spec.name))
+async function awaitFirstBlock(context: MigrationContext): Promise<void> {
+  const lazyNote = lazyWords(context)
+  if (lazyNote !== '') context.tell(lazyNote)
+  await awaitFirstQuorum(context, firstBlockWait(context), filesOf.member)
 }
 
+/**
+ * Block N+1 on a quorum takes 3 to 5 s from the last start and up to 30 s of P2P wait (node.md: Boot times, P2P wait);
+ * a lazy chain's interval comes on top.
+ */
+const firstBlockTimeoutMs = 90_000
+
+const firstBlockWait = (context: MigrationContext): QuorumWait => ({
+  // When no peer could be started, the source completes the quorum.
+  members: [...hostsNamed(context, fact(context, 'proveEqual').equal), context.source],
+  above: fact(context, 'stopSource').height,
+  timeoutMs: firstBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs),
+})
+
+/** After a crash nobody saw the start, so this names the first peer that it would have tried. */
 function lastStarted(context: MigrationContext): string {
   const { warm } = fact(context, 'warmPeers')
   return fact(context, 'proveEqual').equal.find((name) => !warm.includes(name)) ?? ''

@@ -3,20 +3,20 @@ import { readFenceTried, tryFence } from '../../../host/fence/try-fence.ts'
 import type { HostInspection } from '../../../host/inspect.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
 import { runOk, stuck } from '../../../step/run-command.ts'
-import { fact, type Host } from '../../../step/step.ts'
+import { done, fact, type Host, notYet, type Verdict } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /**
  * Tries to start the fenced unit, which systemd must refuse. The invocation id decides, not the words of systemctl. If the
- * fence is not there, evha starts nothing.
+ * fence is not there, evha starts nothing. Returns systemd's message for the journal, and throws unless systemd refused.
  */
 export async function tryTheFence(context: MigrationContext): Promise<string> {
   const { source } = context
   const { invocation } = fact(context, 'fence')
   const said = await runOk(context, source, tryFence(source.spec))
   const { look, start } = readFenceTried(said)
-  const open = notFencedIn(source, look)
-  if (open !== null) throw stuck(open)
+  const fenced = verifyFenced(source, look)
+  if (!fenced.done) throw stuck(fenced.why)
   if (start === null) throw stuck(`${source.spec.name}: evha has not tested the fence`)
   const { exitCode, after } = start
   if (exitCode !== 0 && after.invocation === invocation && after.active !== 'active')
@@ -30,11 +30,12 @@ export async function tryTheFence(context: MigrationContext): Promise<string> {
   })
 }
 
-/** Why the unit of this host could still be started as a single sequencer, from an inspection of it; null when it cannot. */
-export function notFencedIn({ spec }: Host, { permits, unit }: HostInspection): string | null {
-  if (permits.includes('single')) return `${spec.name}: the permit for single mode is still there`
+/** Done when the inspection shows that systemd cannot start this host's unit as a single sequencer. */
+export function verifyFenced({ spec }: Host, { permits, unit }: HostInspection): Verdict<null> {
+  if (permits.includes('single')) return notYet(`${spec.name}: the permit for single mode is still there`)
   if (!unit.dropIns.includes(permitDropInPath(spec)))
-    return `${spec.name}: systemd has not loaded the drop-in that asks for the permit`
-  if (unit.needsReload) return `${spec.name}: a unit file of ${spec.unit} changed after systemd read it`
-  return null
+    return notYet(`${spec.name}: systemd has not loaded the drop-in that asks for the permit`)
+  if (unit.needsReload)
+    return notYet(`${spec.name}: a unit file of ${spec.unit} changed after systemd read it`)
+  return done(null)
 }

@@ -9,22 +9,11 @@ import type { NodeStart } from '../../../step/facts.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { beginRounds } from './background-rounds.ts'
 import { handed } from './handovers.ts'
-import { measureOnce } from './round.ts'
 import { startingOf } from './start-peer.ts'
 
-/** The peers that are started before the point of no return: one less than a quorum, all with proved content. */
-export function warmSet(context: MigrationContext): Host[] {
-  const { equal } = fact(context, 'proveEqual')
-  return context.peers.filter((peer) => equal.includes(peer.spec.name)).slice(0, context.quorum - 1)
-}
-
-/** The peers that run nothing before the decision: their dead-man switches have nothing to end. */
-function resting(context: MigrationContext): Host[] {
-  const warm = warmSet(context)
-  return context.peers.filter((peer) => !warm.includes(peer))
-}
-
+/** Starts one peer less than a quorum. These warm peers cannot elect a leader, so only one start is left after the commit. */
 export const warmPeers: MigrationStep<'warmPeers'> = {
   name: 'warmPeers',
   plan: ({ quorum }) => [
@@ -33,22 +22,18 @@ export const warmPeers: MigrationStep<'warmPeers'> = {
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],
   apply: async (context) => {
+    // The round of an earlier try must not count for this one.
     handed.roundAtMs.take(context)
-    const queued = handed.queued.peek(context) ?? queuedTransactions(context, context.source)
-    const begun = await beginAll(context)
-    const up: Record<string, NodeStart> = {}
-    const rounds = roundsMeanwhile(context, up)
-    const seeUp = onEach(warmSet(context), async (peer) => {
-      up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], warmStart(context, peer))
-    })
-    // The nodes were started first, because that takes longest.
-    await Promise.all([seeUp, prepareDecision(context)]).finally(() => rounds.end())
-    const roundAtMs = rounds.lastAtMs()
-    if (roundAtMs !== null) handed.roundAtMs.give(context, roundAtMs)
-    return { started: up, queued: refusingQueue(context, await queued) }
+    const counting = handed.queued.peek(context) ?? queuedTransactions(context, context.source)
+    // The starts come first, because they take longest.
+    const begun = await beginStarts(context)
+    const started = await awaitStartsAndPrepareDecision(context, begun)
+    const queued = await counting
+    refuseLeftoverQueue(context, queued)
+    return { started, queued }
   },
   changesOnly: async (context) => {
-    await beginAll(context)
+    await beginStarts(context)
     await prepareDecision(context)
   },
   verify: async (context, measured) => {
@@ -66,90 +51,58 @@ export const warmPeers: MigrationStep<'warmPeers'> = {
   },
 }
 
+const beginStarts = (context: MigrationContext) =>
+  onEach(warmSet(context), (peer) => begin(context, peer, warmStart(context, peer)))
+
+/** The peers that are started before the point of no return: one less than a quorum, all with proved content. */
+function warmSet(context: MigrationContext): Host[] {
+  const { equal } = fact(context, 'proveEqual')
+  return context.peers.filter((peer) => equal.includes(peer.spec.name)).slice(0, context.quorum - 1)
+}
+
 const warmStart = (context: MigrationContext, peer: Host) =>
   startingOf(context, peer, { permit: 'volatile', stamp: fact(context, 'smoke').stamp })
 
-const beginAll = (context: MigrationContext) =>
-  onEach(warmSet(context), (peer) => begin(context, peer, warmStart(context, peer)))
+async function awaitStartsAndPrepareDecision(
+  context: MigrationContext,
+  begun: Awaited<ReturnType<typeof beginStarts>>,
+): Promise<Record<string, NodeStart>> {
+  const up: Record<string, NodeStart> = {}
+  const rounds = beginRounds(context, warmSet(context), up)
+  const allUp = onEach(warmSet(context), async (peer) => {
+    up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], warmStart(context, peer))
+  })
+  await Promise.all([allUp, prepareDecision(context)]).finally(() => rounds.end())
+  const roundAtMs = rounds.lastAtMs()
+  if (roundAtMs !== null) handed.roundAtMs.give(context, roundAtMs)
+  return up
+}
 
 const prepareDecision = (context: MigrationContext) =>
   Promise.all([
     // Every store must be on the disk by the decision; a clean stop leaves the application's state of the source unsynced.
     onEach(context.nodes, (host) => runOk(context, host, syncStore(storeTree(host.spec)))),
     // Nothing runs on the others before the decision, and one of them starts right after it.
-    onEach(resting(context), (peer) =>
+    onEach(idlePeers(context), (peer) =>
       runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
     ),
-    seeHeight(context, resting(context)),
+    confirmLastHeight(context, idlePeers(context)),
   ])
 
-/**
- * With a route a second attempt can seal the queue, because it waits for an empty block. What is left after that came past
- * the proxies, so the gate only counts it.
- */
-function refusingQueue(context: MigrationContext, queued: Queued): Queued {
-  const { runbook, attempt, source } = context
-  if (runbook.traffic.route === null || attempt > 1 || hasClients(context)) return queued
-  if (typeof queued !== 'number' || queued === 0) return queued
-  throw stuck(
-    `${source.spec.name}: ${queued} transactions were still in its queue at the stop, and each member would run them again`,
-    '`evha resume` makes the next attempt, which waits for an empty block before the stop',
-  )
-}
-
-/** Pause between two rounds: the last one is recent when the warm nodes are up, and most starts share their host with only one. */
-const roundPauseMs = 1_000
-
-interface Rounds {
-  /** When the last round began, epoch ms; null if there was none, or if something was wrong in it. */
-  lastAtMs(): number | null
-  /** Starts no further round. */
-  end(): void
+/** The peers that run nothing before the decision: their dead-man switches have nothing to end. */
+function idlePeers(context: MigrationContext): Host[] {
+  const warm = warmSet(context)
+  return context.peers.filter((peer) => !warm.includes(peer))
 }
 
 /**
- * Repeats the round over all hosts while the warm nodes start: the decision rests on it. A node that is not `up` yet is left
- * out, because its start waits for it anyway. If something is wrong, the gate measures again and says what.
- */
-function roundsMeanwhile(context: MigrationContext, up: Readonly<Record<string, NodeStart>>): Rounds {
-  const set = warmSet(context)
-  const warm = {
-    warm: set.map(({ spec }) => spec.name),
-    started: up,
-    isComing: (name: string) => up[name] === undefined,
-  }
-  let lastAtMs: number | null = null
-  let isOver = false
-  const rounds = async (): Promise<void> => {
-    while (!isOver) {
-      const beganMs = context.now()
-      const held = await measureOnce(context, warm).then(
-        () => true,
-        () => false,
-      )
-      if (isOver) return
-      lastAtMs = held ? beganMs : null
-      await context.sleep(roundPauseMs)
-    }
-  }
-  // Its sleep ends early with the step, and the start of the nodes reports that.
-  rounds().catch(() => undefined)
-  return {
-    lastAtMs: () => lastAtMs,
-    end: () => {
-      isOver = true
-    },
-  }
-}
-
-/**
- * Asks a store for N, and throws if the stop named another one. Opening a database rewrites its files, so evha asks a proved
+ * Asks a store for its last block, and throws if the stop named another one. Opening a database rewrites its files, so evha asks a proved
  * copy on a host that runs nothing before the decision. The source's own store stays as the stop left it.
  */
-export async function seeHeight(context: MigrationContext, resting: readonly Host[]): Promise<void> {
+export async function confirmLastHeight(context: MigrationContext, idle: readonly Host[]): Promise<void> {
   const { height } = fact(context, 'stopSource')
   const { equal } = fact(context, 'proveEqual')
-  const copy = resting.findLast(({ spec }) => equal.includes(spec.name))
+  const copy = idle.findLast(({ spec }) => equal.includes(spec.name))
   // The proof needs as many equal peers as a quorum has members, and one less is warm.
   if (copy === undefined)
     throw stuck('no idle peer has the same content, so evha cannot read the height of a copy')
@@ -158,5 +111,19 @@ export async function seeHeight(context: MigrationContext, resting: readonly Hos
   const { name } = context.source.spec
   throw stuck(
     `${name}: its last block was ${height}, but the same store on ${copy.spec.name} ends at block ${stored}`,
+  )
+}
+
+/**
+ * With a route a second attempt can empty the queue, because it waits for an empty block. What is left after that came past
+ * the proxies, so the gate only counts it.
+ */
+function refuseLeftoverQueue(context: MigrationContext, queued: Queued): void {
+  const { runbook, attempt, source } = context
+  if (runbook.traffic.route === null || attempt > 1 || hasClients(context)) return
+  if (typeof queued !== 'number' || queued === 0) return
+  throw stuck(
+    `${source.spec.name}: ${queued} transactions were still in its queue at the stop, and each member would run them again`,
+    '`evha resume` makes the next attempt, which waits for an empty block before the stop',
   )
 }

@@ -21,9 +21,11 @@ import type { GateEvidence } from '../../../step/facts.ts'
 import { refuseBlocked } from '../../../step/finding.ts'
 import { onEach, orNull, runOk } from '../../../step/run-command.ts'
 import { fact } from '../../../step/step.ts'
-import { factsOf, p2pPortsOf } from '../check.ts'
+import { p2pPortsOf } from '../check/live-sequencer.ts'
+import { factsOfFiles } from '../check/sequencer-facts.ts'
 import type { MigrationContext, MigrationFacts } from '../facts.ts'
-import { prepareAgain, shareAgain } from '../prepare-again.ts'
+import { shareAgain } from '../prepare/share-again.ts'
+import { prepareAgain } from '../prepare-again.ts'
 
 /** Shows that every member can start, and the old sequencer too. After a change on a host it prepares the members again first. */
 export async function proveCutover(
@@ -48,7 +50,7 @@ export async function proveCutover(
       const prepared = await prepareAgain(given)
       return {
         next: { [source.spec.name]: asMember(context) },
-        prepared: [...prepared, ...unrehearsed(given, check)],
+        prepared: [...prepared, ...rehearsalWarning(given, check)],
       }
     },
   })
@@ -95,7 +97,7 @@ async function checkAgain(context: MigrationContext): Promise<MigrationFacts['ch
   const { lazyIntervalMs: _, ...lasting } = first
   const check = {
     ...lasting,
-    ...factsOf(live, config, survey),
+    ...factsOfFiles(live, config, survey),
     dataBytes: first.dataBytes,
     ...executionFact(nodeCommand(live.unit)),
   }
@@ -114,7 +116,7 @@ async function checkAgain(context: MigrationContext): Promise<MigrationFacts['ch
   return check
 }
 
-function unrehearsed({ runbook, facts }: MigrationContext, now: MigrationFacts['check']): string[] {
+function rehearsalWarning({ runbook, facts }: MigrationContext, now: MigrationFacts['check']): string[] {
   const isSame =
     now.binarySha256 === facts.check?.binarySha256 && now.settingsSha256 === facts.check.settingsSha256
   return isSame || runbook.staging

@@ -4,8 +4,8 @@ import { onEach } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
 import { fact } from '../../../step/step.ts'
 import type { Opening } from '../../../step/window-figures.ts'
-import { catchUp, invocationOf } from '../copy-data.ts'
 import type { LastPass, MigrationContext, MigrationFacts } from '../facts.ts'
+import { catchUp, invocationOf } from '../seed/passes.ts'
 
 /** An older copy is updated before the gate is shown, because a gate may wait for days while the chain runs on. */
 const copyFreshMs = 60_000
@@ -32,7 +32,7 @@ export async function keepCopiesFresh(
   return { pass: await catchUp(context), opening: opened }
 }
 
-/** The newest pass over the peers: the one of an earlier weighing, or the last one of the seeding. */
+/** The newest pass over the peers: the one of an earlier showing of the gate, or the last one of the seeding. */
 export function lastPassOf({ facts }: MigrationContext): LastPass {
   const seeded = fact({ facts }, 'seedData')
   const gateEvidence = facts.weighCutover?.pass

@@ -7,7 +7,7 @@ import type { GateEvidence } from '../../../step/facts.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /**
- * Makes the pools of the execution clients one, and proves it. It must follow the warm-up, because a client ignores its
+ * Connects the execution clients so that they share their transaction pools, and proves it. It must follow the warm-up, because a client ignores its
  * peers' transactions until its first block (node.md: Transaction pool). Empty on a chain without such clients.
  * `before` is the result of the last time.
  */
@@ -30,7 +30,7 @@ export async function joinPools(
   if (loss !== undefined && runbook.traffic.isAsked)
     throw new EvhaError({
       kind: 'blocked',
-      message: `the pools of the execution clients are not one: ${loss}`,
+      message: `the execution clients do not share their transaction pools: ${loss}`,
       changedAnything: 'yes',
       retryable: true,
       hint: `${cures.join('; ')}; then \`evha resume\``,

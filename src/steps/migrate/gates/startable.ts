@@ -12,7 +12,10 @@ type ResourcesByHost = Readonly<Record<string, Pick<ResourceInspection, 'resourc
  * Throws the first obstacle.
  */
 export function refuseUnstartable(context: MigrationContext, seen: ResourcesByHost): void {
-  const [first] = [...noRoomOnSource(context, seen), ...Object.values(inTheWay(context, seen, [])).flat()]
+  const [first] = [
+    ...noRoomOnSource(context, seen),
+    ...Object.values(obstaclesByPeer(context, seen, [])).flat(),
+  ]
   if (first !== undefined) throw unstartable(first)
 }
 
@@ -28,9 +31,9 @@ export function refuseWithoutQuorum(
 ): void {
   const [full] = noRoomOnSource(context, seen)
   if (full !== undefined) throw unstartable(full)
-  const found = inTheWay(context, seen, warm)
-  const [worse] = warm.flatMap((name) => found[name] ?? [])
-  if (worse !== undefined) throw unstartable(worse)
+  const found = obstaclesByPeer(context, seen, warm)
+  const [ofWarm] = warm.flatMap((name) => found[name] ?? [])
+  if (ofWarm !== undefined) throw unstartable(ofWarm)
   const others = Object.entries(found).filter(([name]) => !warm.includes(name))
   const [first] = others.flatMap(([, findings]) => findings)
   if (first !== undefined && others.every(([, findings]) => findings.length > 0)) throw unstartable(first)
@@ -41,7 +44,7 @@ const noRoomOnSource = ({ source: { spec } }: MigrationContext, seen: ResourcesB
   roomFindings(spec, resourcesOf(spec.name, seen))
 
 /** Obstacles to the start of each peer; the warm ones hold their ports themselves. */
-function inTheWay(
+function obstaclesByPeer(
   { peers }: MigrationContext,
   seen: ResourcesByHost,
   warm: readonly string[],
@@ -57,7 +60,7 @@ function inTheWay(
 
 function resourcesOf(name: string, seen: ResourcesByHost) {
   const resources = seen[name]?.resources
-  if (resources === undefined) throw new Error(`nobody looked at ${name}`)
+  if (resources === undefined) throw new Error(`${name} was not inspected`)
   return resources
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { readLog } from '../../../../src/evnode/log/logs.ts'
+import { done } from '../../../../src/step/step.ts'
 import { lastBlock } from '../../../../src/steps/migrate/cutover/last-block.ts'
 
 const says = (height: number) =>
@@ -11,12 +12,12 @@ const last = (log: readonly string[], storeSaid: string, served: number) =>
   lastBlock({ events: readLog(log.join('\n')), storeSaid, served })
 
 test('a log up to the clean end shows the last block, without opening a store', () => {
-  expect(last([produced(41), produced(42), halted], '', 41)).toBe(42)
+  expect(last([produced(41), produced(42), halted], '', 41)).toEqual(done(42))
 })
 
 test('with a silent log the store shows it, also a block above the last served one', () => {
-  expect(last([], says(43), 42)).toBe(43)
-  expect(last([], says(42), 42)).toBe(42)
+  expect(last([], says(43), 42)).toEqual(done(43))
+  expect(last([], says(42), 42)).toEqual(done(42))
 })
 
 test.each([
@@ -28,5 +29,5 @@ test.each([
   ['a store that somebody holds', [], 'Cannot acquire directory lock on "/d".', 42, /holds the lock/],
   ['a store that says something else', [], 'no such file', 42, /no such file/],
 ])('%s does not show the last block', (_what, log, storeSaid, served, why) => {
-  expect(last(log, storeSaid, served)).toMatch(why)
+  expect(last(log, storeSaid, served)).toEqual({ done: false, why: expect.stringMatching(why) })
 })

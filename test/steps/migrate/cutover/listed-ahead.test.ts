@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Manifest } from '../../../../src/host/listing/manifest.ts'
-import { perhapsEqualBytes } from '../../../../src/steps/migrate/cutover/listed-ahead.ts'
+import { perhapsEqualBytes } from '../../../../src/steps/migrate/cutover/copy/listed-ahead.ts'
 
 const of = (files: Record<string, [size: number, digest: string]>): Manifest =>
   new Map(

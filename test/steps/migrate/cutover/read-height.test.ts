@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { Host, StepContext } from '../../../../src/step/step.ts'
-import { seeHeight } from '../../../../src/steps/migrate/cutover/warm-peers.ts'
+import { confirmLastHeight } from '../../../../src/steps/migrate/cutover/warm-peers.ts'
 import { nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'
 
@@ -21,7 +21,7 @@ function afterTheProof(said: string, equal: readonly string[]) {
     check: { user: '' },
   }
   const context = { nodes, source: nodes[0], peers: nodes.slice(1), facts, dryRun: false, signal: undefined }
-  return { asked, see: () => seeHeight(context as unknown as StepContext, nodes.slice(3)) }
+  return { asked, see: () => confirmLastHeight(context as unknown as StepContext, nodes.slice(3)) }
 }
 
 const says = (height: number) =>
@@ -40,11 +40,11 @@ test.each([
     /node-1: its last block was 41, but the same store on node-5 ends at block 42/,
   ],
   ['a block less', says(40), /ends at block 40/],
-  ['nothing', 'no such file', /node-5: the stopped store does not tell its height: no such file/],
+  ['nothing', 'no such file', /node-5: the height of the stopped node's store cannot be read: no such file/],
   [
     'that somebody holds it',
     'Cannot acquire directory lock on "/d". Another process is using this Badger database.',
-    /somebody holds its lock/,
+    /another process holds its lock/,
   ],
 ])('a store that says %s stops the window before the decision', async (_what, said, why) => {
   const { see } = afterTheProof(said, ['node-2', 'node-3', 'node-4', 'node-5'])

@@ -53,9 +53,9 @@ test.each<[string, Readonly<Record<string, Shown>>, RegExp]>([
   await expect(measureAll(atTheDecision(other).context)).rejects.toThrow(why)
 })
 
-test('nothing is decided without the guard of the store', async () => {
+test('nothing is decided without the lock on the store', async () => {
   await expect(measureAll(atTheDecision({}, { guard: 'lost' }).context)).rejects.toThrow(
-    'the guard of the store is gone',
+    'the process that held the lock on the store is gone',
   )
 })
 

@@ -1,12 +1,12 @@
-import { PassProgress } from '../../../host/copy/pass-progress.ts'
-import { digestCacheOf } from '../../../host/copy/store-list.ts'
-import { wanted } from '../../../host/copy/store-pass.ts'
-import { type Changed, copyFiles, dropTooMany, streamsOf } from '../../../host/copy/store-stream.ts'
-import type { ListedAhead, Stores } from '../../../host/listing/listed-stores.ts'
-import { readChanges } from '../../../host/listing/manifest.ts'
-import { standInCommand } from '../../../host/transfer/store.ts'
-import type { MigrationContext } from '../facts.ts'
-import { listAll, stillOf } from './listed-ahead.ts'
+import { PassProgress } from '../../../../host/copy/pass-progress.ts'
+import { digestCacheOf } from '../../../../host/copy/store-list.ts'
+import { wanted } from '../../../../host/copy/store-pass.ts'
+import { type Changed, copyFiles, dropTooMany, streamsOf } from '../../../../host/copy/store-stream.ts'
+import type { ListedAhead, Stores } from '../../../../host/listing/listed-stores.ts'
+import { readChanges } from '../../../../host/listing/manifest.ts'
+import { standInCommand } from '../../../../host/transfer/store.ts'
+import type { MigrationContext } from '../../facts.ts'
+import { listAll, stoppedStoreOptions } from './listed-ahead.ts'
 import { openIn, withChanges } from './stores.ts'
 
 /** What the window's pass moved. */
@@ -33,7 +33,7 @@ export async function lastPass(context: MigrationContext, ahead: ListedAhead | n
 /** All peers get the changes at once; each reads them and lists what has changed in its store. */
 async function copyChanges(context: MigrationContext, ahead: Stores | null): Promise<LastCopy> {
   const { source, nodes } = context
-  const options = stillOf(context)
+  const options = stoppedStoreOptions(context)
   const stores = ahead ?? (await listAll(context, 'still'))
   const manifests = Object.fromEntries(nodes.map(({ spec }) => [spec.name, openIn(stores, spec.name)]))
   const { groups, tooMany } = wanted(context, manifests[source.spec.name] ?? new Map(), manifests)
@@ -45,7 +45,7 @@ async function copyChanges(context: MigrationContext, ahead: Stores | null): Pro
   const streams = groups.flatMap((group) => streamsOf(group, new Map()))
   const sizes = streams.map(({ bytes }) => bytes)
   const progress = new PassProgress(context, 'last copy', sizes)
-  const told = (to: Changed) => ({
+  const optionsFor = (to: Changed) => ({
     marks: digestCacheOf(context, to.peer, options),
     since: to.peer.spec.name in stores.changes ? null : (stores.before[to.peer.spec.name]?.id ?? ''),
     remove: removesInCopy(to) ? to.change.toRemove : [],
@@ -56,14 +56,14 @@ async function copyChanges(context: MigrationContext, ahead: Stores | null): Pro
         context,
         { ...options, leaving: streams.length, onBytes: (bytes) => progress.moved(k, bytes) },
         stream,
-        told,
+        optionsFor,
       ),
     ),
   )
-  const said = context.dryRun ? [] : moved.flatMap((one) => Object.entries(one.said))
+  const listings = context.dryRun ? [] : moved.flatMap((one) => Object.entries(one.said))
   return {
     bytes: moved.reduce((sum, { bytes }) => sum + bytes, 0),
     files: groups.reduce((sum, { paths, to }) => sum + paths.length * to.length, 0),
-    stores: said.reduce((all, [name, text]) => withChanges(all, name, readChanges(text)), stores),
+    stores: listings.reduce((all, [name, text]) => withChanges(all, name, readChanges(text)), stores),
   }
 }

@@ -1,8 +1,8 @@
-import { digestsOf } from '../../../host/copy/store-digests.ts'
-import { digestCacheOf, listStores, type StoreOptions } from '../../../host/copy/store-list.ts'
-import { storeTree } from '../../../host/files/tree.ts'
-import { listChanges } from '../../../host/listing/list-changes.ts'
-import type { ListedAhead, Stores } from '../../../host/listing/listed-stores.ts'
+import { digestsOf } from '../../../../host/copy/store-digests.ts'
+import { digestCacheOf, listStores, type StoreOptions } from '../../../../host/copy/store-list.ts'
+import { storeTree } from '../../../../host/files/tree.ts'
+import { listChanges } from '../../../../host/listing/list-changes.ts'
+import type { ListedAhead, Stores } from '../../../../host/listing/listed-stores.ts'
 import {
   type Changes,
   type Manifest,
@@ -10,10 +10,10 @@ import {
   readChanges,
   unread,
   unreadIn,
-} from '../../../host/listing/manifest.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
-import { fact, type Host } from '../../../step/step.ts'
-import type { MigrationContext } from '../facts.ts'
+} from '../../../../host/listing/manifest.ts'
+import { onEach, runOk } from '../../../../step/run-command.ts'
+import { fact, type Host } from '../../../../step/step.ts'
+import type { MigrationContext } from '../../facts.ts'
 import { openIn, storesOf, withChanges } from './stores.ts'
 
 /** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
@@ -29,12 +29,12 @@ export async function listAll(context: MigrationContext, source: StoreOptions['s
 }
 
 /** How the window treats the stopped sequencer's store. */
-export const stillOf = (context: MigrationContext): StoreOptions => ({
+export const stoppedStoreOptions = (context: MigrationContext): StoreOptions => ({
   source: 'still',
   invocation: fact(context, 'fence').invocation,
 })
 
-/** What has changed on the source since, now that its guard holds the lock. Never rejects; null if it is not known. */
+/** What has changed on the source since, now that its store is locked. Never rejects; null if it is not known. */
 export async function listAhead(context: MigrationContext, before: Stores): Promise<ListedAhead | null> {
   // If this list fails, the pass makes a whole one, which throws.
   const changes = await allChanges(context, context.source, before).catch(() => null)
@@ -62,7 +62,11 @@ export async function withPeersListed(
 
 async function allChanges(context: MigrationContext, host: Host, { before }: Stores): Promise<Changes> {
   const since = before[host.spec.name]?.id ?? ''
-  const list = listChanges(storeTree(host.spec), digestCacheOf(context, host, stillOf(context)), since)
+  const list = listChanges(
+    storeTree(host.spec),
+    digestCacheOf(context, host, stoppedStoreOptions(context)),
+    since,
+  )
   return readChanges(await runOk(context, host, list))
 }
 
@@ -77,7 +81,7 @@ async function withDigests(
   const stores = withChanges(before, name, changes)
   const manifest = openIn(stores, name)
   const paths = unreadIn(manifest)
-  const read = digestsOf(context, source, stillOf(context), { manifest, paths }).catch(() => null)
+  const read = digestsOf(context, source, stoppedStoreOptions(context), { manifest, paths }).catch(() => null)
   const there = peers.map(({ spec }) => openIn(stores, spec.name))
   if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }
   const known = await read

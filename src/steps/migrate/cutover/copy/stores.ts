@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
-import { isTable } from '../../../evnode/store/store.ts'
-import type { Stores } from '../../../host/listing/listed-stores.ts'
+import { isTable } from '../../../../evnode/store/store.ts'
+import type { Stores } from '../../../../host/listing/listed-stores.ts'
 import {
   type Changes,
   difference,
   type Listed,
   type Manifest,
   type ManifestEntry,
-} from '../../../host/listing/manifest.ts'
-import type { Host } from '../../../step/step.ts'
+} from '../../../../host/listing/manifest.ts'
+import type { Host } from '../../../../step/step.ts'
 
 export function storesOf(source: Host, before: Readonly<Record<string, Listed>>): Stores {
   const here = before[source.spec.name]?.manifest ?? new Map<string, ManifestEntry>()

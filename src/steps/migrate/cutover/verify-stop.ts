@@ -1,0 +1,75 @@
+import { readLog } from '../../../evnode/log/logs.ts'
+import { parts } from '../../../host/inspect.ts'
+import { eventsIn } from '../../../host/systemd/log.ts'
+import { inspectStopped, msOf, parseStopRecord } from '../../../host/systemd/stop-record.ts'
+import { readUnit, type UnitState } from '../../../host/systemd/systemd.ts'
+import type { Head } from '../../../step/facts.ts'
+import { runOk } from '../../../step/run-command.ts'
+import { done, fact, notYet, type Verdict } from '../../../step/step.ts'
+import type { MigrationContext, MigrationFacts } from '../facts.ts'
+import { untilDone } from '../until-done.ts'
+import { lastBlock, type Witnesses } from './last-block.ts'
+import { storeLockDir } from './store-lock.ts'
+
+/** Done when the sequencer has stopped cleanly, its store is locked, and its last block is certain. */
+export async function verifyStop(
+  context: MigrationContext,
+  noted: Head | undefined,
+): Promise<Verdict<MigrationFacts['stopSource']>> {
+  const { source, run, attempt } = context
+  const { invocation, noted: fenced } = fact(context, 'fence')
+  const askedMs = context.now()
+  const [{ inspected, answeredMs }, storeLock] = await Promise.all([
+    runOk(context, source, inspectStopped(source.spec, run, attempt, invocation)).then((text) => ({
+      inspected: text,
+      answeredMs: context.now(),
+    })),
+    context.ops.statusOfDetached(source.remote, storeLockDir(context)),
+  ])
+  const { name, unit } = source.spec
+  const [hostTime = '', shown = '', recorded = '', log = ''] = parts(inspected, 4)
+  const record = parseStopRecord(recorded)
+  if (record === null) return notYet(`${name}: ${unit} was not stopped yet`)
+  const exit = verifyCleanExit(readUnit(shown))
+  if (!exit.done) return notYet(`${name}: ${unit} ${exit.why}`)
+  // A process that still had the store open would hold this lock.
+  if (storeLock.kind !== 'running')
+    return notYet(`${name}: the process that holds the lock on the store is not running`)
+  const { storeSaid, stopAtMs, exitAtMs } = record
+  const last = await findLastBlock(context, {
+    events: readLog(log),
+    storeSaid,
+    served: (noted ?? fenced).height,
+  })
+  if (!last.done) return notYet(`${name}: ${last.why}`)
+  // The host read its clock between question and answer: the middle gives how far it is ahead of this one.
+  const aheadMs = msOf(hostTime) - (askedMs + answeredMs) / 2
+  const exitHereMs = Math.round(exitAtMs - aheadMs)
+  return done({
+    height: last.output,
+    stopAtMs,
+    exitAtMs,
+    exitHereMs,
+    ...(noted === undefined ? {} : { noted }),
+  })
+}
+
+/** The node exits 0 only if it closed everything within its 10 s (node.md: Stop, Exit codes). */
+function verifyCleanExit({ active, result, mainPid, execMainStatus }: UnitState): Verdict<null> {
+  if (execMainStatus !== 0) return notYet(`stopped with exit ${execMainStatus} (${result})`)
+  if (active !== 'inactive' || mainPid !== 0) return notYet(`is ${active} after the stop`)
+  return result === 'success' ? done(null) : notYet(`did not stop cleanly (${result})`)
+}
+
+/** The last lines may reach the systemd journal a moment after the process has ended. */
+const logComesMs = 1_000
+
+/** If only the log can name the last block and its end is missing, the whole log is read again for a moment. */
+async function findLastBlock(context: MigrationContext, witnesses: Witnesses): Promise<Verdict<number>> {
+  const last = lastBlock(witnesses)
+  if (last.done || witnesses.storeSaid !== '') return last
+  return untilDone(context, { timeoutMs: logComesMs, everyMs: 100 }, async () => {
+    const events = await eventsIn(context, context.source, fact(context, 'fence').invocation)
+    return lastBlock({ ...witnesses, events })
+  })
+}
