@@ -44,30 +44,30 @@ export function endOf(event: { readonly type: string }): { step: string; value: 
   return { step: name, value: 'output' in ended ? ended.output : ended.error }
 }
 
-interface GuardArguments {
+interface ConditionArguments {
   readonly context: RunContext
   readonly event: MachineEvent
 }
 
 export const commonConditions = {
   /** The approval names this chain and the digest that the gate shows now. */
-  approvalHolds: ({ context, event }: GuardArguments, { gate }: { gate: string }) =>
+  approvalHolds: ({ context, event }: ConditionArguments, { gate }: { gate: string }) =>
     event.type === 'APPROVE' &&
     event.gate === gate &&
     event.chain === context.chain &&
     event.digest !== '' &&
     event.digest === context.evidence[gate],
-  approvalIsVoid: ({ context }: GuardArguments, { gate }: { gate: string }) =>
+  approvalIsVoid: ({ context }: ConditionArguments, { gate }: { gate: string }) =>
     context.approvals[gate] === undefined,
-  isGate: ({ event }: GuardArguments, { gate }: { gate: string }) =>
+  isGate: ({ event }: ConditionArguments, { gate }: { gate: string }) =>
     event.type === 'DECLINE' && event.gate === gate,
-  contradicts: ({ event }: GuardArguments) =>
+  contradicts: ({ event }: ConditionArguments) =>
     (endOf(event).value as Failure | undefined)?.kind === 'contradiction',
   /** The step that chooses the next node found none. */
-  noneIsLeft: ({ event }: GuardArguments) =>
+  noneIsLeft: ({ event }: ConditionArguments) =>
     (endOf(event).value as { readonly next?: string | null } | undefined)?.next === null,
   /** The operator wants the end of the run, whatever else led back. */
-  byOperator: ({ context }: GuardArguments) => context.returnCause === 'operator',
+  byOperator: ({ context }: ConditionArguments) => context.returnCause === 'operator',
 }
 
 /** An action that changes the run's memory. */
