@@ -2,10 +2,11 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { bundled } from '../bundled.ts'
 
 /** Sends signals to a real process, each after the answer to the previous one. */
 async function signalled(steps: readonly (readonly [NodeJS.Signals, awaited: string])[]) {
-  const child = spawn(process.execPath, ['--import', 'tsx', join(import.meta.dirname, 'interrupted.ts')], {
+  const child = spawn(process.execPath, [bundled(join(import.meta.dirname, 'interrupted.ts'))], {
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: 30_000,
     killSignal: 'SIGKILL',

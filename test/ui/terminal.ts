@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
+import { bundled } from '../bundled.ts'
 import { onTerminal } from '../on-terminal.ts'
 
 /** A real process that asks a gate on a real pseudo-terminal. */
@@ -39,17 +40,8 @@ export function askOnTerminal({
   const dir = mkdtempSync(join(tmpdir(), 'evha-gate-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
   const answerFile = join(dir, 'answer')
-  const fixture = join(import.meta.dirname, 'ask-gate.ts')
-  const words = [
-    node,
-    '--import',
-    'tsx',
-    fixture,
-    answerFile,
-    gate,
-    String(deadlineMs ?? 'none'),
-    String(waitMs),
-  ]
+  const fixture = bundled(join(import.meta.dirname, 'ask-gate.ts'))
+  const words = [node, fixture, answerFile, gate, String(deadlineMs ?? 'none'), String(waitMs)]
   const { process: child, shows, type, screen, ended, pid } = onTerminal(words, endMs)
   return {
     process: child,
