@@ -178,22 +178,28 @@ test('an unreachable destination is reported, and the others get everything', as
 })
 
 test('a slow destination slows the source down instead of filling our memory', async () => {
-  let most = 0
-  const slow = script('sleep 1; cat >/dev/null')
-  const before = process.memoryUsage().rss
-  const watch = setInterval(() => {
-    most = Math.max(most, process.memoryUsage().rss - before)
-  }, 20)
-  const result = await relay(
-    {
-      remote: at(0).remote,
-      command: reads('much', ['head', '-c', '400000000', '/dev/zero'], { timeoutMs: 120_000 }),
-    },
+  const size = 40_000_000
+  const [sent, begins] = [join(at(0).server.dir, 'sent'), join(at(1).server.dir, 'begins')]
+  const source = script('head -c "$1" /dev/zero; touch "$2"', String(size), sent)
+  const slow = script('until [ -e "$1" ]; do sleep 0.1; done; cat >/dev/null', begins)
+  let bytes = 0
+  const running = relay(
+    { remote: at(0).remote, command: reads('much', source, { timeoutMs: 120_000 }) },
     [{ remote: at(1).remote, command: changes('slow', slow, { timeoutMs: 120_000 }) }],
+    undefined,
+    {
+      onBytes: (sofar) => {
+        bytes = sofar
+      },
+    },
   )
-  clearInterval(watch)
-  expect(result).toMatchObject({ bytes: 400_000_000, to: [{ exitCode: 0 }] })
-  expect(most).toBeLessThan(300_000_000)
+  // Until nothing flows any more.
+  for (let before = 0; bytes === 0 || bytes > before; await sleep(3_000)) before = bytes
+  const [flowed, hasEnded] = [bytes, existsSync(sent)]
+  writeFileSync(begins, '')
+  expect(await running).toMatchObject({ bytes: size, to: [{ exitCode: 0 }] })
+  expect(flowed).toBeLessThan(size / 2)
+  expect(hasEnded).toBe(false)
 })
 
 test('a bandwidth limit works, and everything arrives', async () => {
