@@ -90,7 +90,9 @@ end, 1)
 core.register_action("await_commit", { "http-res" }, function(txn)
   local client, cameMs = named[txn.f:srv_name()], now()
   local sentMs, round = cameMs - math.abs(txn:get_var("txn.took")), client.begun + 1
-  local function may_wait() return client.eraMs < sentMs and not isOver and age(cameMs) <= waitMaxMs end
+  -- When the client falls silent, a light call is sent to another one.
+  local function is_given_up() return client.head == nil and txn.f:be_name() == "chain" end
+  local function may_wait() return client.eraMs < sentMs and not isOver and age(cameMs) <= waitMaxMs and not is_given_up() end
   client.heardMs, busyMs = cameMs, cameMs
   repeat
     client.isWanted = client.isWanted or client.begun < round or client.isRefusing

@@ -103,9 +103,21 @@ local function block_in(body)
   return block.number and block.hash and block.parent and block
 end
 
+-- A kept connection can stall while its client is healthy, and every answer of that client waits for this question.
+-- So a kept connection gets little time, and only a new one can show that the client has failed.
+local function ask_client(client, text)
+  if client.socket then
+    local body, status = ask(client, "/", text)
+    if status ~= 0 then return body, status end
+  end
+  local body, status = ask(client, "/", text)
+  if client.socket then client.socket:settimeout(2 * slowMs / 1000) end
+  return body, status
+end
+
 -- A header is small also when its block is full. A client without that method is asked for the block.
 local function ask_block(client, tag)
-  local function call(method, more) return ask(client, "/", question(1, method, '["' .. tag .. '"' .. more .. "]")) end
+  local function call(method, more) return ask_client(client, question(1, method, '["' .. tag .. '"' .. more .. "]")) end
   if not client.lacksHeaders then
     local body, status = call("eth_getHeaderByNumber", "")
     if status ~= 200 or block_in(body) then return block_in(body), status end

@@ -111,6 +111,27 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 120_000 }
     expect(total(all, trace.method)).toBe(3)
   })
 
+  test('a stalled question for the head is asked again; an answer whose client then falls silent comes from another', async () => {
+    const { b, c, result, readers } = await cluster()
+    c.role = 'down'
+    await readers('b')
+    const [slow, silence] = [gate(), gate()]
+    b.traces = slow.opened
+    // The proxy ends this call when it takes the client for dead.
+    const heavy = result(trace)
+    await expect.poll(() => b.count(trace.method), soon).toBe(1)
+    const stalls = [gate().opened]
+    b.heads = () => stalls.pop()
+    expect([await result(), stalls]).toEqual(['b 0xa1', []])
+
+    b.heads = () => silence.opened
+    expect(await result()).toMatch(/^[ac] /)
+    expect(b.count(who.method)).toBe(2)
+    silence.open()
+    slow.open()
+    expect([await heavy, b.count(trace.method)]).toEqual(['b 0xa1', 1])
+  })
+
   test('a call that ends its client ends no second one; a light call gets another client', async () => {
     const { all, b, c, post, result, readers } = await cluster()
     await result(trace)

@@ -50,6 +50,8 @@ export class Member {
   readonly subscribers = new Set<WebSocket>()
   readonly poor = new Set(['0xdead'])
   answers: Promise<unknown> = Promise.resolve()
+  /** Each of the proxy's questions for the head waits for what this returns. */
+  heads: () => unknown = () => undefined
   admits: Promise<unknown> = Promise.resolve()
   traces: Promise<unknown> = Promise.resolve()
 
@@ -133,6 +135,7 @@ export class Member {
 
   async #outcome({ method, params = [] }: Call): Promise<Outcome> {
     const first = String(params[0])
+    if (method === 'eth_getHeaderByNumber') await this.heads()
     // One client lacks the method for headers.
     if (method === 'eth_getHeaderByNumber')
       return this.name === 'c' ? refused('Method not found') : this.#block(first)
