@@ -221,6 +221,15 @@ export const beforeMigration: typeof stages = {
 
 export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>> = {
   migration: async (hosts) => `gap ${(await migrates(hosts)).gapMs} ms`,
+  'leader cut off at a block': faults(10, cutOffAtBlock),
+  "leader's node killed": faults(6, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-node'))),
+  "leader's client killed": faults(5, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-reth'))),
+  "leader's client frozen for 8 s": faults(4, (hosts, leader) =>
+    did(hosts, leader, `${signal('STOP', 'ev-reth')}; sleep 8; ${signal('CONT', 'ev-reth')}`),
+  ),
+  "leader's power cut": faults(5, (hosts, leader) =>
+    hosts.fault('kill', leader).then(() => hosts.fault('boot', leader)),
+  ),
   'a crowd of waiting calls': underCrowd,
   'upgrade of the clients': async (hosts) => {
     const build = join(hosts.stateDir, 'client')
@@ -246,15 +255,6 @@ export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>>
     expect(await hasOsaka(hosts)).toBe(true)
     return said
   },
-  'leader cut off at a block': faults(10, cutOffAtBlock),
-  "leader's node killed": faults(6, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-node'))),
-  "leader's client killed": faults(5, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-reth'))),
-  "leader's client frozen for 8 s": faults(4, (hosts, leader) =>
-    did(hosts, leader, `${signal('STOP', 'ev-reth')}; sleep 8; ${signal('CONT', 'ev-reth')}`),
-  ),
-  "leader's power cut": faults(5, (hosts, leader) =>
-    hosts.fault('kill', leader).then(() => hosts.fault('boot', leader)),
-  ),
   'all members at once': (hosts) =>
     restarts(
       hosts,
