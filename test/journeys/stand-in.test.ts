@@ -4,6 +4,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { built } from '../cli/built.ts'
 import type { Case } from '../conformance/case.ts'
 import { groups } from '../conformance/cases/all.ts'
+import { clusterCases } from '../conformance/cases/cluster.ts'
+import { daMemberCases } from '../conformance/cases/da-members.ts'
+import { replaceCases } from '../conformance/cases/replace.ts'
 import { onGround } from '../conformance/ground.ts'
 import { knownDifferences } from '../conformance/known-differences.ts'
 import { compare, NotReachable, type Outcome, type Verdict } from '../conformance/observation.ts'
@@ -73,7 +76,15 @@ afterAll(() => {
   )
 })
 
-describe.each(Object.entries(groups))('%s', (group, cases) => {
+/** Each of their cases starts a cluster to show what the other journeys ask of the stand-in all the time. */
+const leftOutOfCi = [...clusterCases, ...replaceCases, ...daMemberCases]
+const isWanted = (one: Case) =>
+  process.env['EVHA_TEST_TIER'] !== 'all' || real !== undefined || !leftOutOfCi.includes(one)
+const wanted = Object.entries(groups)
+  .map(([group, cases]) => [group, cases.filter(isWanted)] as const)
+  .filter(([, cases]) => cases.length > 0)
+
+describe.each(wanted)('%s', (group, cases) => {
   for (const one of cases) {
     test.concurrent(one.name, async () => {
       const verdict = await judge(group, one)

@@ -16,11 +16,11 @@ async function refused(ground: Ground, { make, cure }: Mistake): Promise<Observa
   const start = ({ flags = [], ...how }: Start) => ground.start(home, [...singleFlags(place), ...flags], how)
   const wrong = make(scene)
   const node = start(wrong)
-  const code = await Promise.race([
-    node.ended(),
-    until('an end or a block', () => (node.produced.length > 0 ? 'runs' : undefined)).catch(() => 'runs'),
-  ])
-  if (code === 'runs') return { runs: true }
+  // A member without its peer makes no block, but it keeps standing for election.
+  const runs = () => node.produced.length > 0 || node.stderr.split('campaign failed').length > 3
+  await until('an end, a block or three elections', () => !node.isUp || runs() || undefined)
+  if (node.isUp) return { runs: true }
+  const code = await node.ended()
   const said = node.last
   const advice = explainError(said)?.cure
   if (cure !== undefined) {

@@ -9,12 +9,16 @@ const outputCharsMax = 4_000_000
 export class RunningNode {
   readonly #child: ChildProcessWithoutNullStreams
   readonly #ended: Promise<number | null>
+  #events: readonly LogEvent[] = []
+  /** The output that is not among these events yet. */
+  #unread = ''
   stderr = ''
 
   constructor(child: ChildProcessWithoutNullStreams) {
     this.#child = child
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.stderr = `${this.stderr}${text}`.slice(-outputCharsMax)
+      this.#unread += text
     })
     this.#ended = once(child, 'close').then(([code]) => code as number | null)
   }
@@ -23,8 +27,12 @@ export class RunningNode {
     return this.#child.exitCode === null && this.#child.signalCode === null
   }
 
+  /** Each complete line is read once, because tests ask forty times a second. */
   get events(): readonly LogEvent[] {
-    return readLog(this.stderr)
+    const end = this.#unread.lastIndexOf('\n') + 1
+    if (end > 0) this.#events = [...this.#events, ...readLog(this.#unread.slice(0, end))]
+    this.#unread = this.#unread.slice(end)
+    return this.#unread === '' ? this.#events : [...this.#events, ...readLog(this.#unread)]
   }
 
   /** The heights that this process made, in order. */
