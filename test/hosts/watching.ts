@@ -23,7 +23,7 @@ export function startWatcher(hosts: Hosts, port: number, args: readonly string[]
       lines.join(' and '),
       async () => {
         const text = await scrape()
-        return lines.every((line) => text.includes(`\n${line}`)) ? text : sleep(400, undefined)
+        return lines.every((line) => text.includes(`\n${line}`)) ? text : sleep(1_000, undefined)
       },
       300_000,
     ).catch(async (thrown: Error) => {

@@ -179,10 +179,12 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     await includesHead(hosts, [survivor])
   })
 
-  stage('a lost host comes back, and is fenced', async (hosts) => {
-    await hosts.fault('boot', 'node-3')
-    const { producing } = await goesAlone(hosts, 'recover RUNBOOK --lost node-2,node-4', 'recover')
-    expect((await hosts.on('node-3', 'systemctl start ev-node')).code).toBe(1)
-    await makesBlocks(hosts, producing?.node ?? '')
-  })
+  // CI has this in test/sim/late-abort.test.ts, and a fence after a boot in there-and-back.
+  if (setUp !== 'new-chain')
+    stage('a lost host comes back, and is fenced', async (hosts) => {
+      await hosts.fault('boot', 'node-3')
+      const { producing } = await goesAlone(hosts, 'recover RUNBOOK --lost node-2,node-4', 'recover')
+      expect((await hosts.on('node-3', 'systemctl start ev-node')).code).toBe(1)
+      await makesBlocks(hosts, producing?.node ?? '')
+    })
 })

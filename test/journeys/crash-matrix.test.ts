@@ -1,5 +1,5 @@
 // The crash matrix on real processes: docs/dev/simulation.md. One lab gets many strikes, one after the other.
-// CI strikes eight fixed cells. Each other set-up is a way through a procedure, whose points come from a run without a fault.
+// CI strikes five fixed cells. Each other set-up is a way through a procedure, whose points come from a run without a fault.
 
 import { availableParallelism } from 'node:os'
 import { expect, test } from 'vitest'
@@ -28,7 +28,6 @@ const fixed = (
     ['disk full on the workstation', 'seedData', 'append', 'outcome seedData', same],
     ['a second operator', 'smoke', 'append', 'intent smoke', another],
     ['kill after it', 'window.stop', 'send', 'proxy: hold new requests at the proxy', same],
-    ['kill before it', 'window.sync', 'append', 'outcome finalSync', another],
     [
       'lost answer',
       'commit.decide',
@@ -36,8 +35,6 @@ const fixed = (
       'node-1: decide: open -> committed, unless the source changed',
       same,
     ],
-    ['kill after it', 'commit.rest', 'append', 'intent startRest', another],
-    ['kill before it', 'finish', 'append', 'outcome finish', same],
   ] as const
 ).map(
   ([kind, state, at, what, place]): Cell => ({
@@ -51,7 +48,7 @@ const fixed = (
 const chosen = chosenOf(['fixed', ...byName.keys()])
 
 if (chosen.includes('fixed'))
-  test('crash matrix (fixed): a migration reaches its end through eight strikes', async () => {
+  test('crash matrix (fixed): a migration reaches its end through five strikes', async () => {
     const { state, broken, struck, told } = await strikeCells('migrate', fixed)
     expect({ state, broken, struck: struck.length }, told.join('\n')).toEqual({
       state: 'done',

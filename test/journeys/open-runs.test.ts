@@ -27,7 +27,9 @@ function upgradeTo(lab: Lab, build: Build): string {
   return `restart RUNBOOK --binary ${join(lab.stateDir, build)}`
 }
 
-journey('open runs', { setUps: { three: onlyIf(hasReleased(releases.first), onLab(3)) } }, (stage) => {
+const three = onlyIf(hasReleased(releases.first), onLab(3))
+
+journey('open runs', { setUps: { three, rollback: three } }, (stage, setUp) => {
   let source = ''
 
   stage(`a migration of ${releases.first} goes from the cutover gate to its end`, async (lab) => {
@@ -120,9 +122,10 @@ journey('open runs', { setUps: { three: onlyIf(hasReleased(releases.first), onLa
     expect(new Set(await onAll(lab, 'cat bin/testapp'))).toEqual(new Set([textOf('good')]))
   })
 
-  stage(`a migration of ${releases.fourth} is rolled back from the finish gate`, async (lab) => {
-    const run = await leftBy(releases.fourth, lab, 'migrate RUNBOOK', ...toFinishGate)
-    expect(await goesAlone(lab, 'rollback', 'rollback')).toMatchObject({ run, outcome: 'rolledBack' })
-    await submitsHead(lab, source)
-  })
+  if (setUp === 'rollback')
+    stage(`a migration of ${releases.fourth} is rolled back from the finish gate`, async (lab) => {
+      const run = await leftBy(releases.fourth, lab, 'migrate RUNBOOK', ...toFinishGate)
+      expect(await goesAlone(lab, 'rollback', 'rollback')).toMatchObject({ run, outcome: 'rolledBack' })
+      await submitsHead(lab, source)
+    })
 })

@@ -1,4 +1,4 @@
-// A migration and its ways back, with a kill and a pulled cable on each side of the commit. Users send through HAProxy.
+// A migration and its ways back, with kills and pulled cables around the commit. Users send through HAProxy.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -50,7 +50,7 @@ async function timeOf(hosts: Hosts, height: number, host = 'node-1'): Promise<nu
 journey(
   'there and back',
   { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }) } },
-  (stage) => {
+  (stage, setUp) => {
     let files: ReadonlyMap<string, string>
     let longestMs = 0
     const witnessed: (...all: Parameters<typeof unnoticed>) => Promise<void> = async (hosts, work) => {
@@ -125,17 +125,21 @@ journey(
         }),
     )
 
-    stage("the source's cable is pulled before the commit: it continues alone, and no peer signs", (hosts) =>
-      witnessed(hosts, async () => {
-        const { ended } = await cutAt(hosts, 'proveEqual')
-        await makesBlocks(hosts, 'node-1')
-        expect(decisionOn(hosts)).toMatch(/^returned /)
-        expect(await loggedBlocks(hosts, 'node-2')).toEqual([])
-        await hosts.fault('join', 'node-1')
-        const { code, stderr } = await ended
-        expect(code, stderr).toBe(5)
-      }),
-    )
+    // CI has the source's return in the stage above, a pulled cable in the one below, and both in test/sim/cut-off.test.ts.
+    if (setUp === 'five')
+      stage(
+        "the source's cable is pulled before the commit: it continues alone, and no peer signs",
+        (hosts) =>
+          witnessed(hosts, async () => {
+            const { ended } = await cutAt(hosts, 'proveEqual')
+            await makesBlocks(hosts, 'node-1')
+            expect(decisionOn(hosts)).toMatch(/^returned /)
+            expect(await loggedBlocks(hosts, 'node-2')).toEqual([])
+            await hosts.fault('join', 'node-1')
+            const { code, stderr } = await ended
+            expect(code, stderr).toBe(5)
+          }),
+      )
 
     stage(
       "the source's cable is pulled after the commit: the peers make blocks, and it joins them later",

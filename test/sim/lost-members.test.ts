@@ -3,6 +3,7 @@
 // must finish the replacement.
 
 import { expect, test } from 'vitest'
+import { sampleOf, sampleSeed } from '../samples.ts'
 import { idleDeadMen, type LoggedPoint } from './faults.ts'
 import { type LostMembersScene, loseInReplace } from './lost-members.ts'
 import { struckPoints } from './struck-points.ts'
@@ -18,17 +19,21 @@ const ways = {
   shrinks: { before: members(1, 2, 3, 4, 5), after: members(1, 2, 3) },
 } as const satisfies Record<string, LostMembersScene>
 
+const rebooting = ['nobody', 'node-1', 'node-2'] as const
+
 const inSwitch = ({ state }: LoggedPoint) => /^(switch|cluster\.(see|join))/.test(state)
 
 test.each(Object.entries(ways))(
   'a cluster that %s: lost at any point, a chain produces again without a command',
-  async (_how, way) => {
+  async (how, way) => {
     const whole = await loseInReplace(way)
     expect(whole.broken).toEqual([])
     expect(whole.committed).toBe(true)
     const wrong: string[] = []
-    for (const at of struckPoints(whole.log.filter(inSwitch)))
-      for (const reboots of ['nobody', 'node-1', 'node-2'] as const) {
+    // The ways pass the same states, so together they have each reboot in each state.
+    const turn = sampleSeed + Object.keys(ways).indexOf(how)
+    for (const [k, at] of struckPoints(whole.log.filter(inSwitch)).entries())
+      for (const reboots of sampleOf(rebooting, rebooting.length, turn + k)) {
         const { stoodMs, broken } = await loseInReplace({ ...way, at, reboots, goesOn: true })
         if (stoodMs > backMaxMs || broken.length > 0)
           wrong.push(

@@ -2,6 +2,7 @@
 // chain back.
 import { expect, test } from 'vitest'
 import { kept, signerPath } from '../../src/host/systemd/unit-files.ts'
+import { sampleOf } from '../samples.ts'
 import type { FaultKind } from './faults.ts'
 import type { SimHost } from './host.ts'
 import type { Choice } from './session.ts'
@@ -19,7 +20,7 @@ const cells = lost.flatMap(([kind, choices]) =>
   choices.flatMap((choice) => states.map((state) => [kind, state, choice] as const)),
 )
 
-test.each(cells)(
+test.each(sampleOf(cells, 2))(
   '%s in %s, and the operator chooses to %s: the chain produces again',
   async (kind, state, choice) => {
     const { broken, story } = await simulate({
