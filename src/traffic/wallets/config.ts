@@ -68,7 +68,8 @@ const sorting = `  http-request set-var(txn.body) req.body
   use_backend lane-call if !large !{ req.body -m reg '${otherThan([...quickMethods, ...callMethods])}' }
   default_backend lane-slow`
 
-const answersFailures = `  http-response deny deny_status 502 if { status 502 }
+/** HAProxy 3.0 answers with 500, in HTML, when a client is cut off while its answer waits for a commit. */
+const answersFailures = `  http-response deny deny_status 502 if { status 500 502 }
   http-response deny deny_status 503 if { status 503 ${waitedInVain} }`
 
 export function walletConfig(plan: ProxyPlan): string {
@@ -83,7 +84,7 @@ backend lane-${name}
   option abortonclose
   ${isLight ? 'http-reuse always' : 'option http-server-close'}
   timeout queue ${isLight ? waitMaxMs : heavyWaitMaxMs}
-  retry-on conn-failure 503${isLight ? ' 502 empty-response' : ''}
+  retry-on conn-failure 503${isLight ? ' 500 502 empty-response' : ''}
   retries ${isLight ? 2 * members.length : 2}
   http-request deny deny_status 429 if { queue ge ${queue} } !METH_OPTIONS
   http-request set-header X-Evha-Lane ${name}
