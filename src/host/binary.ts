@@ -13,7 +13,7 @@ export interface Binary {
 }
 
 export const inspectBinary = (path: string) =>
-  reads(`look at ${path}`, script('. about-binary.sh\nabout_binary "$1"', path), { timeoutMs: 60_000 })
+  reads(`inspect ${path}`, script('. about-binary.sh\nabout_binary "$1"', path), { timeoutMs: 60_000 })
 
 export const binaryOn = async (context: CommonContext, host: Host, path: string): Promise<Binary> =>
   readBinary(await runOk(context, host, inspectBinary(path)))

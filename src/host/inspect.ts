@@ -22,14 +22,14 @@ export interface ResourceInspection extends HostInspection {
 
 /** Inspects permits, unit and boot id of a host, one right after the other. */
 export async function inspectHostState(context: CommonContext, host: Host): Promise<HostInspection> {
-  const asked = reads(`look at ${host.spec.unit}, its permits and the boot id`, inspectHost(host.spec))
+  const asked = reads(`inspect ${host.spec.unit}, its permits and the boot id`, inspectHost(host.spec))
   return readInspection(parts(await runOk(context, host, asked)))
 }
 
 /** The same with the room and the ports of the host. */
 export async function inspectResources(context: CommonContext, host: Host): Promise<ResourceInspection> {
   const { spec } = host
-  const says = `look at ${spec.unit}, its permits, the boot id, room and ports`
+  const says = `inspect ${spec.unit}, its permits, the boot id, room and ports`
   const text = await runOk(context, host, reads(says, inspectHost(spec, resourceDirs(spec))))
   const [permits = '', unit = '', bootId = '', resources = ''] = parts(text, 4)
   return { ...readInspection([permits, unit, bootId]), resources: readResources(resources) }

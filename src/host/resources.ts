@@ -35,7 +35,7 @@ export interface HostResources {
 /** One read-only inspection that prints `key value` lines. `user` is the service user, '' for root. */
 export function surveyResources(spec: NodeSpec, user: string) {
   return reads(
-    'look at room, rights and ports',
+    'inspect room, rights and ports',
     sh(
       'inspect-resources.sh',
       { user, pass: spec.passphraseFile ?? '', signer: signerPath(spec), config: configPath(spec) },

@@ -78,7 +78,7 @@ export async function statusOfDetached(
   signal?: AbortSignal,
 ): Promise<DetachedStatus | Unknown> {
   const command = reads(
-    `look at the job in ${dir}`,
+    `inspect the job in ${dir}`,
     ['sh', '-c', statusScript, 'evha', dir, String(limits.outputBytesMax)],
     // Its first line comes before the job's own output.
     { outputBytesMax: limits.outputBytesMax + 4096 },

@@ -94,7 +94,7 @@ function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberSetti
 
 export const inspectUpkeep = (spec: NodeSpec) =>
   reads(
-    `look at restarts, disk and clock of ${spec.unit}`,
+    `inspect restarts, disk and clock of ${spec.unit}`,
     script(
       `. measure.sh
 . now.sh

@@ -61,7 +61,7 @@ export function sourceFindings(
         spec.name,
         `a file of ${spec.unit} changed after systemd read it`,
         'evha reloads systemd during the preparation, so the next start would differ from the last one',
-        `look at the change: systemctl cat ${spec.unit}; then: systemctl daemon-reload`,
+        `inspect the change: systemctl cat ${spec.unit}; then: systemctl daemon-reload`,
         'systemctl show: NeedDaemonReload=yes',
       ),
     )

@@ -57,7 +57,7 @@ const tools =
 export function surveyHost(spec: NodeSpec) {
   const [dropin, old] = leftBehindWords(spec)
   return reads(
-    'look at the host',
+    'inspect the host',
     sh('survey-host.sh', {
       tools,
       binary: spec.binary,

@@ -41,7 +41,7 @@ export const findContainers = () =>
  */
 export const inspectData = (data: string, home: string, places: readonly string[]) =>
   reads(
-    'look at the data of the container',
+    'inspect the data of the container',
     sh(
       'inspect-container-data.sh',
       { data, config: homeFiles(home).config, genesis: homeFiles(home).genesis },

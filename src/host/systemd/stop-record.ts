@@ -27,7 +27,7 @@ export const stopLinesMax = 400
 /** Prints four parts: the host's time, the unit, the record of the stop, and the end of the log of `invocation`. */
 export function inspectStopped(spec: NodeSpec, run: string, attempt: number, invocation: string): Command {
   return reads(
-    `look at the stopped ${spec.unit}`,
+    `inspect the stopped ${spec.unit}`,
     script(
       `. now.sh
 now_ns

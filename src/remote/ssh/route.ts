@@ -35,7 +35,7 @@ async function targetOf(login: WrittenLogin, route: Route, hopsLeft: number): Pr
   if (hopsLeft === 0)
     throw usage(
       `${route.name}: the ssh configuration jumps over more than ${hopsMax - 1} hosts, or in a circle`,
-      `look at ProxyJump in: ssh -G ${login.host}`,
+      `inspect ProxyJump in: ssh -G ${login.host}`,
     )
   const settings = await sshSettings(login, route.configFile)
   const { identityFile, knownHostsFile } = login

@@ -19,7 +19,7 @@ export function realOps(signal: AbortSignal): RemoteOps {
     },
     statusOfDetached: async (remote, dir) => {
       const status = await statusOfDetached(remote, dir, signal)
-      if (status.kind === 'unknown') throw notSeen(remote, `look at ${dir}`, status)
+      if (status.kind === 'unknown') throw notSeen(remote, `inspect ${dir}`, status)
       return status
     },
     killDetached: async (remote, dir) => {

@@ -135,7 +135,7 @@ export const inspectNode = (node: {
   readonly passphraseFile: string
 }) =>
   reads(
-    'look at data, binary and passphrase file',
+    'inspect data, binary and passphrase file',
     sh('inspect-init-node.sh', {
       data: homeFiles(node.home).data,
       binary: node.binary,

@@ -13,7 +13,7 @@ import type { MigrationContext, MigrationFacts, MigrationStep } from './facts.ts
 /** Inspects the hosts, and refuses the migration if a finding blocks it. */
 export const check: MigrationStep<'check'> = {
   name: 'check',
-  plan: ({ nodes }) => [`look at ${nodes.length} hosts over SSH; nothing is changed`],
+  plan: ({ nodes }) => [`inspect ${nodes.length} hosts over SSH; nothing is changed`],
   ...readsOnly,
   verify: async (context) => {
     refuseBlocked(await otherChainFindings(context))

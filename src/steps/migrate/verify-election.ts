@@ -17,7 +17,7 @@ export const verifyElection: MigrationStep<'verifyElection'> = {
   name: 'verifyElection',
   plan: ({ nodes, source, facts }) => [
     `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance`,
-    'a member that stays away is restarted, at most twice, beside a leader and a quorum of others',
+    'a member that does not join is restarted, at most twice, while a majority of others has a leader',
     'a leader that was elected before it had read DA is restarted once',
     `the last block of ${source.spec.name} has the same hash everywhere and the first block of the cluster links to it`,
     ...(facts.check?.execution === undefined

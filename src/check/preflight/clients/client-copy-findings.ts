@@ -39,7 +39,7 @@ export interface CopyPlace {
 /** Prints `key value` lines. */
 export const inspectPlaceCommand = ({ peer, client }: CopyPeer) =>
   reads(
-    `look at where ${client.unit} of ${peer.spec.name} keeps its data`,
+    `inspect where ${client.unit} of ${peer.spec.name} keeps its data`,
     script(
       `state=$(systemctl show "$1" --property=LoadState)
 echo "load \${state#*=}"

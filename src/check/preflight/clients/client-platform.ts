@@ -7,7 +7,7 @@ import type { CommonContext, Host } from '../../../step/step.ts'
 
 const inspectPlatform = () =>
   reads(
-    'look at the processor and the C library',
+    'inspect the processor and the C library',
     script('echo "processor $(uname -m)"\necho "libc $(getconf GNU_LIBC_VERSION 2> /dev/null)"'),
   )
 

@@ -27,7 +27,7 @@ export async function fullNodeFindings(
 
 const inspectFullNode = (unit: string) =>
   reads(
-    `look at ${unit} and the ports that listen`,
+    `inspect ${unit} and the ports that listen`,
     script(
       `. room.sh
 case $(systemctl show "$1" --property=ActiveState) in *=active | *=activating | *=deactivating) echo up ;; esac

@@ -132,7 +132,7 @@ async function inspectDisk(context: NodesContext, host: Host): Promise<DiskInspe
  */
 export const readClientRoom = (dir: string) =>
   reads(
-    "look at the room for the execution client's data",
+    "inspect the room for the execution client's data",
     script('. measure.sh\nif [ -d "$1" ]; then echo "free $(free_bytes "$1")"; fi', dir),
   )
 

@@ -135,7 +135,7 @@ async function seenUp<T>(
 
 const inspectNode = (spec: NodeSpec, unit: string) =>
   reads(
-    'look at the node on trial',
+    'inspect the node on trial',
     script(
       `systemctl show "$1" '${stateOption}'
 echo --

@@ -12,10 +12,10 @@ import { isRecent, measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
 export const decide: MigrationStep<'decide'> = {
   name: 'decide',
   plan: ({ source }) => [
-    `measure fence, guard, boot ids, warm nodes, room and ports once more, in one round of at most ${roundMaxMs} ms`,
+    `check the fence, the store's lock, reboots, the waiting members, disk space and ports once more, within ${roundMaxMs} ms`,
     'disarm the dead-man switches of the waiting nodes for good, so that none stops a member after the decision, and make their permits durable',
     'check that a majority of the hosts has stored the journal',
-    `change the decision file on ${source.spec.name} from open to committed, unless its fence, its guard or its boot id changed`,
+    `change the decision file on ${source.spec.name} from open to committed, unless that host has rebooted, or has lost its fence or the store's lock`,
   ],
   apply: async (context) => {
     // These run at once, so that the chain waits for one round trip, not three.

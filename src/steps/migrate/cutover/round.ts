@@ -52,7 +52,7 @@ export function refuseSpentBudget({ windowDeadlineMs }: MigrationContext, nowMs:
   if (windowDeadlineMs === null || nowMs < windowDeadlineMs) return
   throw new EvhaError({
     kind: 'budget',
-    message: 'the budget of the window is spent',
+    message: 'the downtime budget is used up',
     changedAnything: 'no',
     retryable: false,
     hint: 'the run goes back to the single sequencer; `evha resume --budget SECONDS` tries again with a higher budget',

@@ -29,7 +29,7 @@ export const startQuorum: MigrationStep<'startQuorum'> = {
   verify: async (context, measured) => {
     const wait = firstBlockWait(context)
     const above = await quorumAbove(context, { ...wait, timeoutMs: soonMs })
-    if (above === null) return notYet(`no quorum has block ${wait.above + 1} yet`)
+    if (above === null) return notYet(`no majority has block ${wait.above + 1} yet`)
     const last = measured?.last ?? lastStarted(context)
     const { startedAtMs = 0, startedHereMs } = measured ?? {}
     return done({
@@ -66,8 +66,8 @@ async function startOneMore(
     }
   }
   const { source } = context
-  if (!(await joinsByItself(context))) throw stuck(`no further peer started, so there is no quorum: ${why}`)
-  context.tell(`no further peer started: ${source.spec.name} joins by itself to make the quorum`)
+  if (!(await joinsByItself(context))) throw stuck(`no further peer started, so there is no majority: ${why}`)
+  context.tell(`no further peer started: ${source.spec.name} joins by itself to make a majority`)
   return { last: source.spec.name, startedAtMs: 0 }
 }
 

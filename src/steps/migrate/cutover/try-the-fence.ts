@@ -26,7 +26,7 @@ export async function tryTheFence(context: MigrationContext): Promise<string> {
     message: `${source.spec.name}: the fence does not work: ${source.spec.unit} could start without its permit`,
     changedAnything: 'yes',
     retryable: false,
-    hint: `look at \`systemctl cat ${source.spec.unit}\` on ${source.spec.name}: the drop-in must require the permit`,
+    hint: `inspect \`systemctl cat ${source.spec.unit}\` on ${source.spec.name}: the drop-in must require the permit`,
   })
 }
 

@@ -17,7 +17,7 @@ import { startingOf } from './start-peer.ts'
 export const warmPeers: MigrationStep<'warmPeers'> = {
   name: 'warmPeers',
   plan: ({ quorum }) => [
-    `start ${quorum - 1} peers in Raft mode, with permits that do not survive a reboot; they are not a quorum and produce nothing`,
+    `start ${quorum - 1} peers in Raft mode, with permits that do not survive a reboot; they are no majority, and make no blocks`,
     "read the height of a copy that is not running: it must end with the last block in the sequencer's log",
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],

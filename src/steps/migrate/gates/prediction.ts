@@ -11,7 +11,7 @@ import type { LastPass, MigrationContext } from '../facts.ts'
 export const windowParts = {
   block: 'last block to stop',
   stop: 'stop',
-  height: 'height and guard',
+  height: 'lock the store',
   sync: 'sync',
   proof: 'proof',
   warm: 'warm',

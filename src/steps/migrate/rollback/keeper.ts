@@ -70,7 +70,7 @@ export type KeeperState = 'armed' | 'wentOn' | 'none'
 export async function inspectKeeper(context: MigrationContext, host: Host): Promise<KeeperState> {
   const { armed, wentOn, watch } = deadManFiles(host.spec)
   const look = reads(
-    'look at the keeper',
+    'inspect the keeper',
     script(
       `. boot-id.sh
 line= went=
