@@ -49,8 +49,14 @@ export async function foundBare(hosts: Hosts): Promise<void> {
  * sequencer with a long-lived unit on node-1, a login on node-2 that needs sudo and has a slow shell that is not POSIX,
  * and DA.
  */
-export async function foundChain(hosts: Hosts, intake?: string, slowDa?: Wish['slowDa']): Promise<void> {
-  await Promise.all([startDa(hosts, slowDa), ...hosts.names.map((host) => prepare(hosts, host))])
+export async function foundChain(hosts: Hosts, { intake, slowDa, fresh }: Wish = {}): Promise<void> {
+  const prepared = fresh === true ? ['node-1'] : hosts.names
+  await Promise.all([
+    startDa(hosts, slowDa),
+    ...[...hosts.names, ...(fresh === true ? ['da'] : [])].map((host) =>
+      (prepared.includes(host) ? prepare : removeNode)(hosts, host),
+    ),
+  ])
   await layOperator(hosts, 'node-2')
   const clientFlags = hosts.application.name === 'evm' ? await foundClients(hosts) : ''
   await beginChain(hosts)
@@ -86,6 +92,12 @@ export async function foundChain(hosts: Hosts, intake?: string, slowDa?: Wish['s
  * collector takes half of its processor time, and five such nodes take two whole cores.
  */
 const memoryLimit = 'GOMEMLIMIT=4GiB'
+
+/** `script/hosts` gives every host the node: a file, or a mount of the real one. */
+function removeNode(hosts: Hosts, host: string): Promise<unknown> {
+  const path = `/usr/local/bin/${hosts.application.name}`
+  return did(hosts, host, `! mountpoint -q ${path} || umount ${path}; rm ${path}`)
+}
 
 function prepare(hosts: Hosts, host: string): Promise<unknown> {
   return did(

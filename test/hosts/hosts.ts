@@ -30,6 +30,8 @@ interface Patience {
 const usual: Patience = { onMs: 60_000, evhaMs: 180_000 }
 const faultTimeoutMs = 100_000
 const upTimeoutMs = 150_000
+/** The first `up` of fresh hosts installs Debian. */
+const freshUpTimeoutMs = 800_000
 const downTimeoutMs = 90_000
 
 /** The directory in which `script/hosts` keeps its machines. */
@@ -63,6 +65,8 @@ export interface Wish extends Partial<Patience> {
   readonly slowDa?: Partial<Manner>
   /** No chain, no service user and no passphrase exist yet. */
   readonly bare?: boolean
+  /** The hosts are a fresh Debian 13, and only the sequencer's has the node, its user and its passphrase. */
+  readonly fresh?: boolean
   /** Names a further set of hosts, which runs beside the usual one in a network of its own. */
   readonly set?: string
   /** The program of another evha than the built one. */
@@ -73,12 +77,14 @@ export interface Wish extends Partial<Patience> {
 
 /** Docker's own files on the hosts, installed by `script/hosts able`. */
 const dockerEnv = { EVHA_HOSTS_DOCKER: process.env['EVHA_DOCKER'] ?? '/var/tmp/evha-docker' }
+const freshEnv = { EVHA_HOSTS_FRESH: process.env['EVHA_FRESH'] ?? '/var/tmp/evha-fresh' }
 
 const dirOf = ({ set }: Wish) => (set === undefined ? hostsDir : `${hostsDir}-${set}`)
 
 /** What tells `script/hosts` which hosts are meant. */
 const envOf = (wish: Wish): Record<string, string> => ({
   ...(wish.compose === true ? dockerEnv : {}),
+  ...(wish.fresh === true ? freshEnv : {}),
   ...(wish.set === undefined ? {} : { EVHA_HOSTS_DIR: dirOf(wish), EVHA_HOSTS_NETNS: basename(dirOf(wish)) }),
 })
 
@@ -130,13 +136,13 @@ export async function startHosts(
   }
   try {
     const up = await run(script, ['up', String(count)], {
-      timeoutMs: upTimeoutMs,
+      timeoutMs: wish.fresh === true ? freshUpTimeoutMs : upTimeoutMs,
       env: envOf(wish),
     }).ended
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
     if (wish.compose === true) await (wish.evm === true ? foundEvmStack(hosts) : foundStack(hosts))
     else {
-      await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish.intake, wish.slowDa))
+      await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish))
       writeFileSync(hosts.runbook, runbookOf(hosts, wish.bare === true))
     }
     // An operator's hosts have had their files for a long time.

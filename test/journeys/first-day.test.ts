@@ -1,7 +1,8 @@
-// The README's five commands, on a sequencer that no plain unit starts. The host of DA is the spare one.
+// The README's five commands: on a sequencer that no plain unit starts, and on fresh hosts. The host of DA is the spare one.
 
 import { readFileSync, rmSync } from 'node:fs'
 import { expect } from 'vitest'
+import { loadRunbook } from '../../src/runbook/load.ts'
 import { recipe } from '../documented.ts'
 import { writes } from '../fixes.ts'
 import { writeRunbook } from '../hosts/compose-stack.ts'
@@ -10,8 +11,9 @@ import { binary } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import { addressOf, ethUrlOf, type Hosts } from '../hosts/hosts.ts'
 import { asProgram, starters } from '../hosts/starters.ts'
+import { equipWatcher, pagedOf, pagerUrl } from '../hosts/watcher-host.ts'
 import { makesBlocks } from '../site/blocks.ts'
-import { journey } from '../site/journey.ts'
+import { journey, type Stage } from '../site/journey.ts'
 import { check, ends, migrates, wordsFor } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, onAll, realNode, until } from '../site/site.ts'
@@ -38,6 +40,7 @@ async function stateOfSpare(hosts: Hosts) {
 const three = onHosts(3, { evhaMs: 850_000 })
 const compose = onHosts(3, { evhaMs: 850_000, compose: true })
 const evm = onHosts(3, { evhaMs: 1_500_000, evm: true })
+const fresh = onHosts(3, { evhaMs: 850_000, onMs: 600_000, fresh: true, intake: '127.0.0.1:9090' })
 
 /** The hosts reach no archive of packages, so this apt-get has only the one. */
 const withoutHaproxy = `mv /usr/sbin/haproxy /usr/sbin/haproxy.packed
@@ -46,10 +49,95 @@ install /dev/stdin /usr/local/sbin/apt-get <<'END'
 case "$*" in install*haproxy) mv /usr/sbin/haproxy.packed /usr/sbin/haproxy; rm "$0" ;; esac
 END`
 
+/** Which of the programs that evha installs a host has. */
+const installedOn = async (hosts: Hosts, host: string) =>
+  (
+    await did(
+      hosts,
+      host,
+      'for one in testapp iptables curl haproxy prometheus; do ! command -v $one > /dev/null || echo $one; done',
+    )
+  ).stdout
+    .split('\n')
+    .filter(Boolean)
+
+/** Nobody edits the runbook, and whatever the hosts lack comes from evha and their real apt-get. */
+function onFreshHosts(stage: Stage<Hosts>): void {
+  let DIGEST = ''
+
+  stage('init writes a runbook for hosts that have only Debian 13', async (hosts) => {
+    for (const host of [...hosts.names, 'da']) {
+      expect((await did(hosts, host, 'cat /etc/debian_version')).stdout).toMatch(/^13\./)
+      expect(await installedOn(hosts, host), host).toEqual(host === 'node-1' ? ['testapp'] : [])
+    }
+    rmSync(hosts.runbook)
+    const logins = hosts.names.map((host, k) => [`root@192.0.2.1${k + 1}`, `root@${addressOf(host)}`])
+    await ends(hosts, 0, [
+      ...recipe(
+        'evha init --source root@192.0.2.11 --peer root@192.0.2.12 --peer root@192.0.2.13 --out my-chain.yaml',
+        Object.fromEntries(logins),
+      ),
+      // An operator has the first two in ~/.ssh, and a terminal asks for the third.
+      ...['--identity', `${hosts.dir}/operator_key`, '--known-hosts', `${hosts.dir}/known_hosts`],
+      ...['--proxy', `root@${addressOf('node-2')}`],
+    ])
+  })
+
+  stage('check passes after one --fix', async (hosts) => {
+    expect((await ends(hosts, 3, recipe('evha check my-chain.yaml'))).said).toContain('--fix')
+    await ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
+    expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain('--fix')
+    expect(await installedOn(hosts, 'node-2')).toContain('haproxy')
+  })
+
+  stage('the rehearsal passes on the spare host', async (hosts) => {
+    const { stderr, said } = await ends(hosts, 0, rehearsalOn(spare))
+    expect(stderr).toMatch(/the guard of \S+ passed the test/)
+    expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
+    DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? expect.fail(stderr)
+  })
+
+  stage('the migration makes a cluster that takes transactions through the proxy', async (hosts) => {
+    await migrates(hosts, recipe('evha migrate my-chain.yaml --rehearsal DIGEST', { DIGEST }))
+    await makesBlocks(hosts)
+    const port =
+      loadRunbook(hosts.runbook).traffic.route?.listen.port ?? expect.fail('the runbook has no proxy')
+    await did(hosts, 'node-3', `curl -fsS -d first=day http://${addressOf('node-2')}:${port}/tx`)
+    await expect
+      .poll(() => onAll(hosts, 'curl -s http://127.0.0.1:9090/kv?key=first'))
+      .toEqual(hosts.names.map(() => expect.stringMatching(/^day/)))
+    expect((await check(hosts)).blockers).toEqual([])
+  })
+
+  stage('the test alert arrives at the webhook, and Prometheus sees the cluster', async (hosts) => {
+    await equipWatcher(hosts)
+    const words = recipe('evha watch my-chain.yaml --set-up https://pager.example/hook', {
+      'https://pager.example/hook': pagerUrl,
+    })
+    const { stderr } = await did(hosts, 'da', `evha ${words.join(' ')}`)
+    await did(hosts, 'da', /^ {2}(sudo sh \S+)$/m.exec(stderr)?.[1] ?? expect.fail(stderr))
+    await expect.poll(() => pagedOf(hosts)).toContain('EvhaTest')
+    await expect
+      .poll(
+        async () =>
+          (await hosts.on('da', 'promtool query instant http://127.0.0.1:9090 evha_cluster_up')).stdout,
+      )
+      .toContain('=> 1 @')
+    const listeners = (await did(hosts, 'da', 'ss -Hltunp')).stdout.split('\n')
+    expect(
+      listeners
+        .filter((line) => line.includes('"prometheus'))
+        .map((line) => line.split(/ +/)[4])
+        .sort(),
+    ).toEqual(['127.0.0.1:9090', '127.0.0.1:9093'])
+  })
+}
+
 journey(
   'first day',
-  { setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose, evm } },
+  { setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose, evm, fresh } },
   (stage, setUp) => {
+    if (setUp === 'fresh') return onFreshHosts(stage)
     const starter = setUp === 'compose' || setUp === 'evm' ? undefined : starters[setUp]
     let sequencer = ''
     let DIGEST = ''
@@ -79,7 +167,7 @@ journey(
           await writes({ [`nodes.${k}.execution.ethUrl`]: ethUrlOf(host) })(hosts, '')
       await writes({ staging: false, 'window.budgetSeconds': 45 })(hosts, '')
       expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain(
-        'another command line',
+        'a different command line',
       )
     })
 
@@ -106,7 +194,7 @@ journey(
       if (setUp !== 'compose') await did(hosts, 'da', withoutHaproxy)
       const { stderr, said } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
       expect(await stateOfSpare(hosts)).toEqual(before)
-      expect(stderr).toContain('has held it back')
+      expect(stderr).toMatch(/the guard of \S+ passed the test/)
       if (setUp !== 'compose') expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
       DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? ''
       expect(stderr).toContain(
