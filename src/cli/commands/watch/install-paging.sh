@@ -35,8 +35,8 @@ missing=
 command -v amtool > /dev/null || missing="$missing prometheus-alertmanager"
 # shellcheck disable=SC2086 # Each name is a word.
 if [ -n "$missing" ]; then
-  # Debian starts a new service at once, on every address.
-  systemctl mask --quiet --runtime $missing
+  # Debian starts a new service at once, on every address. systemd warns that the units do not exist yet.
+  maskSaid=$(systemctl mask --quiet --runtime $missing 2>&1) || { echo "$maskSaid" >&2; exit 1; }
   trap 'systemctl unmask --quiet --runtime $missing' EXIT
   install_packages $missing
   systemctl unmask --quiet --runtime $missing
