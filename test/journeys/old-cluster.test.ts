@@ -4,35 +4,71 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { openKey } from '../../src/evnode/signer-key.ts'
+import type { Finding } from '../../src/run/api.ts'
 import { blockBelow, recipe, wordsOf } from '../documented.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
-import { on, tries, types } from '../fixes.ts'
+import { type Act, type Fault, inTurn, on, tries, types } from '../fixes.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import { upkeep } from '../hosts/fixes/cluster.ts'
 import { passphrase } from '../hosts/found-chain.ts'
 import { addressOf, type Hosts, homeOf, hostsOf } from '../hosts/hosts.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { repairing, startWatcher } from '../hosts/watching.ts'
-import { followerOf, makesBlocks, submitsHead } from '../site/blocks.ts'
+import { followerOf, headOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { check, ends, migrates, runs } from '../site/operator.ts'
 import { onHosts, onlyIf } from '../site/set-ups.ts'
 import { did, onAll } from '../site/site.ts'
 
 const madeBy = (commit: string) => onlyIf(hasReleased(commit), onHosts(3, { intake: '127.0.0.1:9090' }))
-// CI takes the newest release whose clusters need both `--fix` and a restart.
-const commits = [releases.third, releases.fifth, releases.fourth, releases.second, releases.first]
+// CI takes the first, which is the last release.
+const commits = Object.values(releases).toReversed()
+const raft = `/dev/tcp/${addressOf('node-1')}/5001`
 
 const exemptions = '/etc/needrestart/conf.d'
 const updateLibc = `libc=$(grep -m 1 -o '/.*/libc[.]so.*' /proc/self/maps); cp -p $libc $libc.new; mv $libc.new $libc`
 
-const curesOf = async (hosts: Hosts) =>
-  (await check(hosts)).findings.flatMap(
-    ({ cure }) => cure.match(/evha (restart|check \S+ --fix)[^;`,]*/g) ?? [],
-  )
+const invocation = 'systemctl show ev-node --property=InvocationID'
+
+const curesIn = (findings: readonly Finding[]) =>
+  findings.flatMap(({ cure }) => cure.match(/evha (restart|check \S+ --fix)[^;`,]*/g) ?? [])
+const curesOf = async (hosts: Hosts) => curesIn((await check(hosts)).findings)
 
 /** What the release has left on the hosts is in no report of today's evha. */
 const unlisted = (hosts: Hosts): Hosts => ({ ...hosts, evha: (...args) => hosts.start(...args).ended })
+
+async function byRelease(commit: string, { stateDir }: Hosts): Promise<Hosts> {
+  const { main, remove } = await releasedEvha(commit)
+  onTestFinished(remove)
+  return hostsOf(3, stateDir, { main, evhaMs: 600_000 })
+}
+
+/** The release's watcher may repair, and runs on while today's evha changes the hosts. It must find nothing to repair. */
+async function watchedBy(old: Hosts, work: () => Promise<unknown>): Promise<void> {
+  const watcher = startWatcher(old, 9463, repairing(old))
+  onTestFinished(async () => void (await watcher.end()))
+  await watcher.shows('evha_members_voting 3')
+  await work()
+  const head = await headOf(old)
+  const seen = async () => Number(/^evha_member_height\S+ (\d+)/m.exec(await watcher.scrape())?.[1])
+  await expect.poll(seen, { interval: 1_000 }).toBeGreaterThan(head)
+  const metrics = await watcher.shows('evha_members_voting 3', 'evha_cluster_up 1')
+  expect(metrics).not.toMatch(/^evha_repairs_total\S* [1-9]/m)
+  await watcher.end()
+}
+
+const refusesStranger: Act = (site) =>
+  expect.poll(async () => (await site.on('da', `: < ${raft}`)).stderr).toContain('refused')
+
+/** As on a cluster that 0.3.0 or an earlier release has made. */
+const openPort: Fault = {
+  breaks: inTurn(
+    on('node-1', 'rm /var/lib/evha/guard/admitted'),
+    on('da', `until (: < ${raft}); do sleep 0.5; done; systemd-run -q bash -c 'exec sleep 300 3< ${raft}'`),
+  ),
+  says: new RegExp(`shuts out ${addressOf('da')} on port 5001`),
+  fix: ['--fix'],
+}
 
 journey(
   'old cluster',
@@ -41,9 +77,7 @@ journey(
     const hasProxies = commit !== releases.first && commit !== releases.second
 
     stage("the release migrates the chain, and today's evha reads its report", async (hosts) => {
-      const { main, remove } = await releasedEvha(commit)
-      onTestFinished(remove)
-      const old = hostsOf(3, hosts.stateDir, { main, evhaMs: 600_000 })
+      const old = await byRelease(commit, hosts)
       if (hasProxies) await withRoute(old)
       const { run } = await migrates(old)
       expect(await runs(hosts, 0, 'report')).toMatchObject({ run, ok: true })
@@ -51,18 +85,20 @@ journey(
 
     stage('the printed commands bring the cluster up to date', async (hosts) => {
       await onAll(hosts, `mkdir -p ${exemptions}`)
-      const raft = `/dev/tcp/${addressOf('node-1')}/5001`
-      await did(hosts, 'da', `systemd-run -q bash -c 'exec sleep 300 3< ${raft}'`)
-      // The first `--fix` closes Raft's port, also when it is typed for a new route.
-      const saidBefore = hasProxies ? '' : await withRoute(hosts)
+      if (!hasProxies) await withRoute(hosts)
+      const fix = () => ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
+      const nodes = await onAll(hosts, invocation)
       await unnoticed(hosts, async () => {
-        const { said } = await ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
-        expect(saidBefore.replace(/\s+/g, ' ') + said).toContain(`shuts out ${addressOf('da')} on port 5001`)
-        expect((await hosts.on('da', `: < ${raft}`)).stderr).toContain('refused')
-        const restart = (await curesOf(hosts)).find((cure) => cure.includes('--config'))
-        if (restart !== undefined) await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
-        const unproved = (await check(hosts)).findings.find(({ id }) => id === 'build-unproved')
-        await types(unlisted(hosts), unproved?.cure ?? '')
+        await (commit === releases.fifth ? watchedBy(await byRelease(commit, hosts), fix) : fix())
+        expect(await onAll(hosts, invocation), 'a node has stopped').toEqual(nodes)
+        await refusesStranger(hosts, '')
+        let { findings } = await check(hosts)
+        const restart = curesIn(findings).find((cure) => cure.includes('--config'))
+        if (restart !== undefined) {
+          await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
+          findings = (await check(hosts)).findings
+        }
+        await types(unlisted(hosts), findings.find(({ id }) => id === 'build-unproved')?.cure ?? '')
         expect(await curesOf(hosts)).toEqual([])
         await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
         await onAll(hosts, `grep -q evha-guard-ev-node ${exemptions}/evha-ev-node.service.conf`)
@@ -71,12 +107,14 @@ journey(
       })
     })
 
-    stage('each printed fix removes its finding', (hosts) =>
-      tries(hosts, [
+    stage('each printed fix removes its finding', async (hosts) => {
+      await tries(hosts, [
         ...upkeep,
+        openPort,
         { breaks: on('da', updateLibc), says: /files in use by evha-proxy/, fix: ['--fix'] },
-      ]),
-    )
+      ])
+      await refusesStranger(hosts, '')
+    })
 
     stage("repair gives root's files back to the node, and copies nothing", async (hosts) => {
       const victim = await followerOf(hosts)
