@@ -1,4 +1,5 @@
 // Five hosts of a company, each with its own quirks. node-4 has IPv6, and node-4 and node-5 have their homes elsewhere.
+// Their chain is lazy, and has no users.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -8,7 +9,7 @@ import { binary, signer } from '../hosts/fixes/acts.ts'
 import { passphrase, unit } from '../hosts/found-chain.ts'
 import { expectWordsAsSystemd } from '../hosts/unit-words.ts'
 import { home } from '../hosts/worlds.ts'
-import { makesBlocks } from '../site/blocks.ts'
+import { chainOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { check, goesAlone, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
 import { hasDocker, onHosts, onlyIf } from '../site/set-ups.ts'
@@ -18,6 +19,8 @@ import { witnessToken } from '../site/witness.ts'
 const data = `${home}/data`
 const [secrets, keys, log] = ['/etc/ev-node/secrets.env', '/etc/ev-node/keys', '/var/log/ev-node/node.log']
 const token = 'eyJhbGciOi.of-this-test'
+/** Longer than the pause that evha calls a stall on any other chain. */
+const lazyMs = 4_000
 const disk = 'mkdir -p /mnt/nvme && mount -t tmpfs -o mode=755 nvme /mnt/nvme'
 const emptyHome = `install -d -o ev-node -g ev-node ${home} ${data}`
 
@@ -45,7 +48,8 @@ StandardError=append:${log}
 ExecStartPre=/opt/seq/wait-for-da.sh
 ExecStart=
 ExecStart=${binary} start --home=${home} --evnode.node.aggregator --evnode.signer.passphrase_file ${passphrase} \\
-  --evnode.signer.signer_path ${keys} --evnode.da.auth_token \${DA_AUTH_TOKEN} --evnode.log.level warn
+  --evnode.signer.signer_path ${keys} --evnode.da.auth_token \${DA_AUTH_TOKEN} --evnode.log.level warn \\
+  --evnode.node.lazy_mode --evnode.node.lazy_block_interval ${lazyMs}ms
 `
 
 const quirks = {
@@ -133,6 +137,20 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
       await makesBlocks(hosts)
     },
   )
+
+  stage('the lazy cluster is healthy, and stays lazy under another leader', async (hosts) => {
+    expect(await check(login.company)).toMatchObject({ state: 'healthy', blockers: [] })
+    const leader = await leaderOf(hosts)
+    await did(hosts, leader, 'systemctl stop ev-node')
+    const next = await leaderOf(hosts)
+    // The next stage needs the source stopped.
+    if (leader !== 'node-1') await did(hosts, leader, 'systemctl start ev-node')
+    await makesBlocks(hosts, next)
+    const from = await headOf(hosts, [next])
+    await makesBlocks(hosts, next)
+    const [one = 0, another = 0] = (await chainOf(hosts, next, from))?.timesMs ?? []
+    expect(another - one).toBeGreaterThan(lazyMs / 2)
+  })
 
   stage("a rollback brings a peer's newer blocks onto the source's linked disk", async (hosts) => {
     await did(hosts, 'node-1', 'systemctl stop ev-node')
