@@ -15,7 +15,7 @@ import { shortHash } from './short-hash.ts'
 /** The commit gate: what the operator sees before the point of no return, while the chain is down. */
 export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
   name: 'weighCommit',
-  plan: () => ['check the fence, the store's lock, reboots, the waiting members, disk space and ports'],
+  plan: () => ["check the fence, the store's lock, reboots, the waiting members, disk space and ports"],
   ...readsOnly,
   verify: async (context) => {
     const roundAtMs = roundWhenWarm(context) ?? (await measureAll(context))
