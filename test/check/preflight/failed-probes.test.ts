@@ -104,7 +104,7 @@ test('a network does not lack routing rules because ip fails', () => {
   const { code, stdout } = run(inspectReturn(spec))
   expect([code, whyStaysAway(spec, 'kill', stdout)]).toEqual([0, null])
   expect(whyStaysAway(spec, 'cut', stdout)?.[0]).toBe(
-    'evha could not measure its routing rules: ip rule show fails: ip: out of order',
+    'evha could not read its routing rules: ip rule show fails: ip: out of order',
   )
 })
 
