@@ -14,8 +14,8 @@ import { done, type Host, notYet } from '../../../step/step.ts'
 import { endSeeding } from '../copy-data.ts'
 import { removeCopies } from '../copy-signer.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
-import { keepPeerEdits } from '../prepare-again.ts'
 import { undoPreparation } from '../prepare/undo.ts'
+import { keepPeerEdits } from '../prepare-again.ts'
 
 /** After the operator's abort: removes the key copies, then drop-ins and units, then evha's own directory. */
 export const tidy: MigrationStep<'tidy'> = {
