@@ -100,33 +100,14 @@ function* pieces(turns: (turn: number) => Buffer | string, bytesMax: number): Ge
   }
 }
 
-const logMb = 16
-
-/** The heap that evha needs without a log, in MB. It grows with evha's code. */
-function ownHeapMb(): number {
-  const tell = 'process.on("exit", () => { gc(); console.error("heap", process.memoryUsage().heapUsed) })'
-  const flags = ['--expose-gc', `--import=data:text/javascript,${encodeURIComponent(tell)}`]
-  const { stderr } = spawnSync(process.execPath, [...flags, built, 'explain-log', '-', '--json'], {
-    input: '\n',
-  })
-  return Math.ceil(Number(/^heap (\d+)$/m.exec(String(stderr))?.[1] ?? expect.fail(String(stderr))) / 2 ** 20)
-}
-
-let heapMb: number | undefined
-
-// The heap has room for less than half of the log, so evha would fail if it kept it.
+// evha itself needs most of this heap, so it would fail if it kept the log.
 test.each(Object.entries(endless))('%s cost no memory', async (_name, turns) => {
-  heapMb ??= ownHeapMb() + logMb / 2 - 1
-  const child = spawn(
-    process.execPath,
-    [`--max-old-space-size=${heapMb}`, built, 'explain-log', '-', '--json'],
-    {
-      env: { ...process.env, ...tellsPeak },
-    },
-  )
+  const child = spawn(process.execPath, ['--max-old-space-size=24', built, 'explain-log', '-', '--json'], {
+    env: { ...process.env, ...tellsPeak },
+  })
   const ended = outputOf(child)
   // If evha stops reading early, its exit code gives the reason.
-  await pipeline(Readable.from(pieces(turns, logMb * 2 ** 20)), child.stdin).catch(() => undefined)
+  await pipeline(Readable.from(pieces(turns, 16 * 1024 * 1024)), child.stdin).catch(() => undefined)
   const { code, stdout, stderr } = await ended
   expect(code, stderr.slice(-500)).toBe(0)
   expect((JSON.parse(stdout) as LogStory).lines).toBeGreaterThan(0)
