@@ -3,11 +3,14 @@
 set -eu
 inlet=$1
 shift
-rm -f -- "$inlet"
-mkfifo -m 600 "$inlet"
-chown --reference="${inlet%/*}" "$inlet"
+new=$inlet.new
+rm -f -- "$inlet" "$new"
+mkfifo -m 600 "$new"
+chown --reference="${inlet%/*}" "$new"
 # shellcheck disable=SC2094 # With both ends open, the open does not wait for a sender.
-exec 3<> "$inlet" 4< "$inlet"
+exec 3<> "$new" 4< "$new"
+# The sender writes as soon as it sees the name, so the pipe gets that name only when it has a reader.
+mv -fT -- "$new" "$inlet"
 tries=0
 while [ -p "$inlet" ]; do
   tries=$((tries + 1))

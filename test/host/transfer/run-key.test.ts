@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import {
   chmodSync,
   existsSync,
@@ -16,10 +16,12 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Command } from '../../../src/base/command.ts'
+import { type Command, reads } from '../../../src/base/command.ts'
 import { quoteAll } from '../../../src/base/quote.ts'
+import { fromInlet } from '../../../src/host/transfer/direct-stream.ts'
 import { authorizeKey, inletPath, knockAnswer, noWay, revokeKey } from '../../../src/host/transfer/run-key.ts'
 import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
+import { outputOf } from '../../output-of.ts'
 
 const run = 'my.chain-20260101T000000-abcd'
 const operators = 'ssh-ed25519 AAAAoperator operator@desk'
@@ -215,4 +217,19 @@ describe("the key's rights", () => {
       expect(existsSync(inletPath(spec()))).toBe(false)
     },
   )
+
+  test('a sender that waits for the inlet loses nothing while the receiver is slow to open it', async () => {
+    writeFileSync(file, `${operators}\n`)
+    expect(done(lay()).code).toBe(0)
+    // The receiver runs chown after it has made the pipe.
+    writeFileSync(join(home, 'chown'), '#!/bin/sh\nsleep 0.5\n', { mode: 0o755 })
+    const sender = spawn('sh', ['-c', forced()])
+    const [program, ...words] = fromInlet(spec(), reads('print the stream', ['cat'])).argv
+    const receiver = spawn(program, words, { env: { PATH: `${home}:${process.env['PATH']}` } })
+    sender.stdin.end('blocks')
+    expect(await Promise.all([outputOf(sender), outputOf(receiver)])).toMatchObject([
+      { code: 0 },
+      { code: 0, stdout: 'blocks' },
+    ])
+  })
 })
