@@ -11,7 +11,8 @@ ask() {
   # The state of the test application follows the height, and grows without end.
   read -r -N 700 -t 2 answer <&3 2>/dev/null || code=$?
   exec 3>&-
-  # Half an answer is none. Bash keeps the rest in its buffer, and would give it to the next `read` of any file.
+  # After a timeout the answer is incomplete, so it is dropped. Bash has kept the rest in its buffer, and would give
+  # that to the next `read` of any file; reading /dev/null empties the buffer.
   ((code <= 128)) || { answer= && read -r -N 700 _ < /dev/null; }
   [ -n "$answer" ] || return $((code > 128 ? 2 : 1))
 }
