@@ -36,6 +36,13 @@ const isTold = (told: string, name: string) =>
     told.includes(one),
   )
 
+/** The hosts without the check below, for a run that does not answer for what an older release or `--fix` installed. */
+export const unlisted = (hosts: Hosts): Hosts => ({ ...hosts, evha: (...args) => hosts.start(...args).ended })
+
+/** The containers, units, processes and ports that the check below would find on each host. */
+export const runningOn = (hosts: Hosts) =>
+  Promise.all(hosts.names.map(async (host) => (await hosts.on(host, 'sh -s', list)).stdout))
+
 /**
  * For each command of one test: after the end of a run it throws when a container, unit, process or port is on a host
  * that neither this report nor an earlier one names.

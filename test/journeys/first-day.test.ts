@@ -10,6 +10,7 @@ import { contentsOf } from '../hosts/files.ts'
 import { binary } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import { addressOf, ethUrlOf, type Hosts } from '../hosts/hosts.ts'
+import { runningOn, unlisted } from '../hosts/left-running.ts'
 import { asProgram, starters } from '../hosts/starters.ts'
 import { equipWatcher, pagedOf, pagerUrl } from '../hosts/watcher-host.ts'
 import { makesBlocks } from '../site/blocks.ts'
@@ -90,8 +91,11 @@ function onFreshHosts(stage: Stage<Hosts>): void {
     expect(await installedOn(hosts, 'node-2')).toContain('haproxy')
   })
 
-  stage('the rehearsal passes on the spare host', async (hosts) => {
-    const { stderr, said } = await ends(hosts, 0, rehearsalOn(spare))
+  stage('the rehearsal passes on the spare host, and starts nothing in production', async (hosts) => {
+    const before = await runningOn(hosts)
+    expect(before[1]).toContain('unit evha-proxy-')
+    const { stderr, said } = await ends(unlisted(hosts), 0, rehearsalOn(spare))
+    expect(await runningOn(hosts)).toEqual(before)
     expect(stderr).toMatch(/the guard of \S+ passed the test/)
     expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
     DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? expect.fail(stderr)

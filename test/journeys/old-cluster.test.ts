@@ -12,6 +12,7 @@ import { signer } from '../hosts/fixes/acts.ts'
 import { upkeep } from '../hosts/fixes/cluster.ts'
 import { passphrase } from '../hosts/found-chain.ts'
 import { addressOf, type Hosts, homeOf, hostsOf } from '../hosts/hosts.ts'
+import { unlisted } from '../hosts/left-running.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { repairing, startWatcher } from '../hosts/watching.ts'
 import { followerOf, headOf, makesBlocks, submitsHead } from '../site/blocks.ts'
@@ -33,9 +34,6 @@ const invocation = 'systemctl show ev-node --property=InvocationID'
 const curesIn = (findings: readonly Finding[]) =>
   findings.flatMap(({ cure }) => cure.match(/evha (restart|check \S+ --fix)[^;`,]*/g) ?? [])
 const curesOf = async (hosts: Hosts) => curesIn((await check(hosts)).findings)
-
-/** What the release has left on the hosts is in no report of today's evha. */
-const unlisted = (hosts: Hosts): Hosts => ({ ...hosts, evha: (...args) => hosts.start(...args).ended })
 
 async function byRelease(commit: string, { stateDir }: Hosts): Promise<Hosts> {
   const { main, remove } = await releasedEvha(commit)
