@@ -11,10 +11,10 @@ accept() {
 # shellcheck disable=SC2016 # The inner shell expands it.
 accept "$inlet" 'read -r id; case $id in "" | *[!0-9]*) exit ;; esac; [ -p "$id.up" ] || exit
 cat <&3 > "$id.down" & cat "$id.up"; kill $!' &
-first=$!
 accept "$port" 'mkfifo $$.up $$.down; echo $$ >&2
 cat <&3 > $$.up & cat $$.down; kill $!; rm $$.up $$.down' &
 cat > /dev/null
-kill "$first" "$!"
-# A connection that nobody has joined still waits at its pipes.
-for pipe in *.up *.down; do [ ! -p "$pipe" ] || : <> "$pipe"; done
+# Ends the listeners and all their connections: each command of evha has a process group of its own. A connection may
+# never end by itself, because the guard's pause of DA drops it without telling this side.
+trap '' TERM
+kill 0

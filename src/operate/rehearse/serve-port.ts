@@ -7,6 +7,7 @@ import type { Remote } from '../../remote/remote.ts'
 
 /** Longer than a rehearsal with the largest `--data`. */
 const timeoutMs = 48 * 3_600_000
+const endsWithinMs = 10_000
 const host = '127.0.0.1'
 
 /**
@@ -19,8 +20,10 @@ export async function servePort(
   { dir, port, inlet }: { readonly dir: string; readonly port: number; readonly inlet: number },
   tell: (text: string) => void,
 ): Promise<() => Promise<void>> {
+  const stop = new AbortController()
   const { stdin, stdout, done } = await remote.stream(
     changes('serve the throwaway DA', sh('serve-port.sh', { dir, port, inlet }), { timeoutMs }),
+    stop.signal,
   )
   const open = new Set<() => void>()
   let isQuiet = false
@@ -50,6 +53,8 @@ export async function servePort(
     isQuiet = true
     stdin.end()
     for (const close of open) close()
+    const limit = setTimeout(() => stop.abort(), endsWithinMs)
     await ended
+    clearTimeout(limit)
   }
 }

@@ -1,0 +1,50 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { connect, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { sh } from '../../../../src/base/command.ts'
+import { freePort } from '../../../openssh/openssh.ts'
+
+const hasSystemd = spawnSync('systemd-socket-activate', ['--version']).error === undefined
+
+/** Connects as soon as the port listens. */
+const connectedTo = (port: number): Promise<Socket> =>
+  vi.waitFor(async () => {
+    const socket = connect({ host: '127.0.0.1', port })
+    onTestFinished(() => void socket.destroy())
+    await once(socket, 'connect')
+    return socket
+  }, 10_000)
+
+test.skipIf(!hasSystemd)(
+  'the port of the throwaway DA ends with its input, also while connections stay open and silent',
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'evha-serve-'))
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+    const [port, inlet] = [await freePort(), await freePort()]
+    const [program, ...words] = sh('serve-port.sh', { dir: join(dir, 'da'), port, inlet })
+    const served = spawn(program, words, { detached: true })
+    onTestFinished(() => void served.stdin.destroy())
+    const lines = createInterface(served.stdout)[Symbol.asyncIterator]()
+
+    const node = await connectedTo(port)
+    const evha = await connectedTo(inlet)
+    evha.write(`${(await lines.next()).value}\nanswer`)
+    expect(String((await once(node, 'data'))[0])).toBe('answer')
+    const unjoined = await connectedTo(port)
+    await lines.next()
+
+    // `close` comes only when no process holds the output any more, and sshd waits for the same.
+    const ends = [served, ...[node, evha, unjoined].map((socket) => socket.resume())].map((one) =>
+      once(one, 'close'),
+    )
+    served.stdin.end()
+    await Promise.all(ends)
+    expect(served.exitCode).toBe(0)
+  },
+  20_000,
+)
