@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
+import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
 import { advises } from '../advice.ts'
 import { type Build, buildText } from '../builds.ts'
 import { recipe } from '../documented.ts'
@@ -16,7 +17,15 @@ import type { Hosts } from '../hosts/hosts.ts'
 import { hostsOf } from '../hosts/hosts.ts'
 import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
-import { followerOf, heightOf, includesHead, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
+import {
+  followerOf,
+  heightOf,
+  includedOf,
+  includesHead,
+  leaderOf,
+  makesBlocks,
+  submitsHead,
+} from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { blocker, check, ends, killedAfter, runs, toTheEnd, wordsFor } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
@@ -199,6 +208,29 @@ journey(
         const repeated = (await check(hosts)).findings.find(({ id }) => id === 'da-header-repeated')
         expect(repeated?.cure).toMatch(/--evnode\.da\.start_height=\d+$/)
         expect((await onAll(hosts, 'iptables-legacy-save')).join()).not.toContain('evha-da')
+      },
+    )
+
+    stage(
+      "a follower's DA start height lies above a block that it has not included: it becomes final again",
+      async (hosts) => {
+        await allMayLead(hosts)
+        const [leader, follower] = [await leaderOf(hosts), await followerOf(hosts)]
+        await did(hosts, follower, `iptables -I ${withoutDa}`)
+        await makesBlocks(hosts)
+        await includesHead(hosts, [leader])
+        const place = await hosts
+          .rpcOf(leader)
+          .counter(counterKeys.daHeightOf((await includedOf(hosts, leader)) ?? 0))
+        if (place.kind !== 'ok') expect.fail(`${leader} does not say where its last included block lies`)
+        await did(
+          hosts,
+          follower,
+          `echo EVHA_DA_START=${place.value + 1} > /var/lib/evha/da/start-height
+        systemctl kill -s KILL ev-node; iptables -D ${withoutDa}`,
+        )
+        await includesHead(hosts)
+        expect(await journals(hosts)).toContain(`This member read DA from height ${place.value + 1}`)
       },
     )
 

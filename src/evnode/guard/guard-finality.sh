@@ -61,7 +61,10 @@ count_heal() {
 republish() { every 0 submit_copies "$included" $((heals / 2)) && count_heal; }
 
 # A clean stop keeps what the node has read, and its next start reads the rest of DA again.
-end_unread() { count_heal && end 10; }
+end_unread() {
+  lower_da_start
+  count_heal && end 10
+}
 
 # Without a pause the hand-over still works more often than not.
 pause_da() {

@@ -2,6 +2,7 @@
 # A reader of DA forgets a header that it meets twice before the block's data, and includes no block from there on (node.md: DA-included height).
 # One more copy, together with the data, frees every reader: the members, and other people's full nodes. The copies are DA's own; nothing is signed.
 . guard-da.sh
+. atomic-write.sh
 
 # The data of a block may lie so many DA heights below the header of the block before it. One search reads so many heights at most.
 dataAheadMax=10 searchMax=20000
@@ -12,7 +13,7 @@ submissionMax=6500000
 
 # judge_copies INCLUDED IS_SUSPECT: reads the lines of list_blobs in the order of DA. Its first line says why the next block is not included:
 #   repeated DA_HEIGHT   its header is there twice before its data, at last at that height. With IS_SUSPECT any second copy counts
-#   unread               DA has it in an order that a reader takes
+#   unread DA_HEIGHT     DA has it in an order that a reader takes, if the reader starts at that height or lower
 #   missing              DA lacks its header or its data
 # Then it prints `BLOCK DA_HEIGHT...` for each repeated block, with the places of its copies.
 judge_copies() {
@@ -22,12 +23,13 @@ judge_copies() {
     function is_forgotten(block) { return lastCopies[block] > 1 || block in dataAt && secondAt[block] <= firstDataAt[block] && !is_republished(block) }
     function is_repeated(block) { return is_complete(block) && copies[block] > 1 && (isSuspect || is_forgotten(block)) }
     NF < 3 { next }
+    !lowest { lowest = $1 }
     $2 == "data" { dataAt[$3] = $1; if (!($3 in firstDataAt)) firstDataAt[$3] = $1 }
     $2 == "empty" { isEmpty[$3] = 1 }
     $2 != "data" { if (++copies[$3] == 2) secondAt[$3] = $1; lastCopies[$3] = headerAt[$3] == $1 ? lastCopies[$3] + 1 : 1; headerAt[$3] = $1 }
     { places[$3] = places[$3] " " $1 }
     END {
-      print is_repeated(next_block) ? "repeated " headerAt[next_block] : is_complete(next_block) ? "unread" : "missing"
+      print is_repeated(next_block) ? "repeated " headerAt[next_block] : is_complete(next_block) ? "unread " lowest : "missing"
       for (block in places) if (is_repeated(block)) print block places[block]
     }'
 }
@@ -65,6 +67,17 @@ search_da() {
     judged=$(judge_copies "$1" "$2" <<< "$seen")
   done
   printf '%s %s\n' "$1" "$judged" > "$volatile/cause.new" && mv -f "$volatile/cause.new" "$volatile/cause"
+}
+
+# A restart does not help a node whose DA start height lies above a block that it has not included. That happens after a rollback of
+# its store, or if the height was noted while the member was behind (docs/dev/decisions/0012).
+lower_da_start() {
+  # The file of keep-da-start.sh; republish.test.ts compares this path with the one that the unit reads.
+  local file=${kept%/*}/da/start-height found='' place='' start=''
+  { read -r _ found place < "$volatile/cause" && IFS='=' read -r _ start < "$file"; } 2>/dev/null
+  [[ $found == unread && $start =~ ^[1-9][0-9]{0,17}$ ]] && ((start > place)) || return 0
+  write_atomic "$file" "EVHA_DA_START=$place" &&
+    say "This member read DA from height $start, and a block that it has not included lies at $place. Its next start reads DA from there."
 }
 
 # Prints the options of a submission as JSON: who signs it, and who pays. The DA node chooses the price.

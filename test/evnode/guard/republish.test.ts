@@ -1,7 +1,8 @@
 // Why a member does not include block 3, and what its guard publishes then.
-import { writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { daStartDir, daStartFile, daStartVariable } from '../../../src/evnode/unit/da-start.ts'
 import { type Blob, dataOf3, FakeDa, headers } from './fake-da.ts'
 
 const counters = { d: 2, 'rhb/2/h': 151, 'rhb/2/d': 151 }
@@ -15,15 +16,15 @@ const daWith = (blobs: Readonly<Record<number, readonly Blob[]>>, places = {}) =
 test.each<[string, Record<number, Blob[]>, string]>([
   ['DA has nothing of it', {}, 'missing'],
   ['its data is still under way', { 152: third, 160: third }, 'missing'],
-  ['DA has it once', { 152: third, 160: dataOf3 }, 'unread'],
-  ['its header came again after its data', { 152: third, 160: dataOf3, 170: third }, 'unread'],
-  ['its data came first', { 145: dataOf3, 152: third }, 'unread'],
+  ['DA has it once', { 152: third, 160: dataOf3 }, 'unread 152'],
+  ['its header came again after its data', { 152: third, 160: dataOf3, 170: third }, 'unread 152'],
+  ['its data came first', { 145: dataOf3, 152: third }, 'unread 145'],
   ['its header came twice, then its data', { 152: third, 160: third, 290: dataOf3 }, 'repeated 160'],
   ['the second header came with the data', { 152: third, 160: [...third, ...dataOf3] }, 'repeated 160'],
   [
     'a guard has published it again',
     { 152: third, 160: third, 170: dataOf3, 180: [...dataOf3, ...third] },
-    'unread',
+    'unread 152',
   ],
   [
     'two guards have done that in one block of DA',
@@ -40,6 +41,32 @@ test('it finds the first copy also when the node has noted the second one for it
     { 'rhb/1/h': 136, 'rhb/2/h': 164, 'rhb/2/d': 161 },
   )
   expect(await da.run('search_da 2 0; head -n 1 "$0/cause"')).toBe('2 repeated 164')
+})
+
+const dataFirst = { 145: dataOf3, 152: third }
+
+test.each<[string, Record<number, Blob[]>, number | null, number | null]>([
+  ['lies above the data of the block', dataFirst, 151, 145],
+  ['lies above its header too', dataFirst, 300, 145],
+  ['is low enough', dataFirst, 140, 140],
+  ['is left to the node', dataFirst, 0, 0],
+  ['has no file', dataFirst, null, null],
+  ['lies between the copies of a repeated header', { 152: third, 160: third, 170: dataOf3 }, 165, 165],
+])('a restart for a missed block, with a DA start height that %s', async (_, blobs, before, after) => {
+  const da = daWith(blobs)
+  const dir = daStartDir({ paths: { evha: da.dir } })
+  const file = daStartFile(dir)
+  const textOf = (height: number | null) => (height === null ? null : `${daStartVariable}=${height}\n`)
+  mkdirSync(dir)
+  if (before !== null) writeFileSync(file, textOf(before) ?? '')
+  const said = await da.run(`. guard-finality.sh
+end() { echo ended; }
+kept=$0/guard now=1 heals=0 included=2
+search_da 2 0; end_unread`)
+  expect(existsSync(file) ? readFileSync(file, 'utf8') : null).toBe(textOf(after))
+  expect(said).toMatch(
+    before === after ? /^ended$/ : new RegExp(`height ${before}, .* at ${after}\\..*\nended$`),
+  )
 })
 
 const republish = (tries = 0) => `search_da 2 0; submit_copies 2 ${tries}`
