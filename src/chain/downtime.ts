@@ -1,6 +1,9 @@
-import type { CommonContext, Host } from '../step/step.ts'
+import type { SeenChain } from '../step/facts.ts'
+import { until } from '../step/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../step/step.ts'
 import type { Downtime } from '../step/window-figures.ts'
-import { blocksBetween, type ReadBlock } from './blocks.ts'
+import { blocksBetween, type ReadBlock, readBlock } from './blocks.ts'
+import { stallMs } from './gaps.ts'
 
 export const downtimeBetween = (last: ReadBlock, first: ReadBlock): Downtime => ({
   lastHeight: last.header.height,
@@ -8,14 +11,27 @@ export const downtimeBetween = (last: ReadBlock, first: ReadBlock): Downtime => 
   firstBlockTimeMs: first.timeMs,
 })
 
-/** The time between a block and the next one; null when the node does not return both. */
+/**
+ * The downtime of a single sequencer that started again at this height; null when the node does not return the blocks.
+ * A node that was killed with a pending block makes that block first, with its old time (node.md: Path of a block).
+ * If the first block seems to have come without a pause, the downtime may therefore lie after it.
+ */
 export async function downtimeAfter(
-  context: CommonContext,
+  context: CommonContext & Pick<StepContext<{ check: SeenChain }>, 'facts'>,
   host: Host,
   height: number,
 ): Promise<Downtime | null> {
   const [last, first] = (await blocksBetween(context, host, height, height + 1)) ?? []
-  return last === undefined || first === undefined ? null : downtimeBetween(last, first)
+  if (last === undefined || first === undefined) return null
+  const pauseMs = first.timeMs - last.timeMs
+  const blockTimeMs = context.facts.check?.blockTimeMs ?? 0
+  if (pauseMs > 2 * blockTimeMs) return downtimeBetween(last, first)
+  const waits = { timeoutMs: stallMs({ blockTimeMs }), everyMs: 100 }
+  const second = await until(context, waits, () => readBlock(context, host, height + 2))
+  if (second === null) return null
+  return second.timeMs - first.timeMs > pauseMs
+    ? downtimeBetween(first, second)
+    : downtimeBetween(last, first)
 }
 
 /** Beside two block times (docs/benchmarks.md). */
