@@ -61,6 +61,13 @@ function upgradeTo(hosts: Hosts, build: Build): string[] {
 const allMayLead = (hosts: Hosts) =>
   onAll(hosts, "until grep -qs ' - ' /run/evha/guard/status; do sleep 0.5; done")
 
+/** A member that may not send to DA still gets one more message on its WebSocket, so only the second submission is surely unread. */
+async function submitsUnread(hosts: Hosts, leader: string): Promise<void> {
+  await submitsHead(hosts, leader)
+  await makesBlocks(hosts, leader)
+  await submitsHead(hosts, leader)
+}
+
 /** Every store loses five blocks or more, with their transactions. */
 async function cutPower(hosts: Hosts): Promise<void> {
   const leader = await leaderOf(hosts)
@@ -190,7 +197,7 @@ journey(
         const onFollowers = (command: string) =>
           Promise.all(hosts.names.flatMap((host) => (host === leader ? [] : did(hosts, host, command))))
         await onFollowers(`iptables -I ${withoutDa}`)
-        await submitsHead(hosts, leader)
+        await submitsUnread(hosts, leader)
         await da.set({ dataLateMs: 25_000, answerMs: 5_000 })
         await did(hosts, leader, `curl -s -d late=1 ${intake}/tx`)
         await until('a header on DA that the leader has not heard of', async () => {
@@ -217,7 +224,7 @@ journey(
         await allMayLead(hosts)
         const [leader, follower] = [await leaderOf(hosts), await followerOf(hosts)]
         await did(hosts, follower, `iptables -I ${withoutDa}`)
-        await makesBlocks(hosts)
+        await submitsUnread(hosts, leader)
         await includesHead(hosts, [leader])
         const place = await hosts
           .rpcOf(leader)
