@@ -98,8 +98,11 @@ test('a log tells how long each process lived, and a lost lead from a stop', () 
   expect(summaryOf(logged('produced@0 leaderLockLost@4')).leadLostAgoMs).toEqual([0])
 })
 
-test("the guard's hand-over for finality is no lost lead", () => {
-  const said = /say "(.*It gives the lead.*)"/.exec(shellFile('guard-finality.sh'))?.[1]
+test.each([
+  ["the guard's hand-over for finality", 'guard-finality.sh'],
+  ['a hand-over that evha has asked for', 'guard-act.sh'],
+])('%s is no lost lead', (_, file) => {
+  const said = /(?:say|log_for_member) "(.*It gives the lead.*)"/.exec(shellFile(file))?.[1]
   const line = `1800000003.000000 node-1 evha-guard[7]: evha: ${said}`
   const lossesAfter = (loss: string) => summaryOf([...readLog(line), ...logged(loss)]).leadLostAgoMs
   expect([lossesAfter('leaderLockLost@1800000004'), lossesAfter('leaderLockLost@1800000060')]).toEqual([

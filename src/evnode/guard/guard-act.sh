@@ -2,8 +2,9 @@
 # What the guard does when guard-decide.sh has chosen it. It only ever ends the member's process; systemd starts the next one.
 
 # In the member's journal, where an operator looks first.
-say() {
-  note_action "$1"
+say() { note_action "$1"; log_for_member "$1"; }
+
+log_for_member() {
   printf 'MESSAGE=evha: %s\nSYSLOG_IDENTIFIER=evha-guard\nOBJECT_SYSTEMD_UNIT=%s\n' "$1" "$unit" | timeout 2 logger --journald || echo "evha: $1"
 }
 
@@ -69,6 +70,8 @@ stand_first() {
 # A member loses its election if an entry is on its way to the others, so the leader is held first. If it keeps the lead, it is allowed again.
 hand_over() {
   read -r successor < "$volatile/successor" || return
+  # The node will exit like a leader that has lost its majority. `check` tells the two apart by this line.
+  log_for_member "This member makes a planned hand-over. It gives the lead to ${successor%/*}."
   hold=all
   keep_filter
   tick 0.3
