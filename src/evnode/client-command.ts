@@ -92,12 +92,19 @@ export function ownClientWords(words: readonly string[], own: OwnClient): string
 const outward =
   /^(--(trusted-peers|bootnodes|addr|port|nat|metrics.*|instance|ws(\..*)?|.*disc(overy|v[45]).*|ethstats|.*otlp.*|rpc.forwarder)|-d)$/
 
-/** The flags of a rehearsal's client. It has production's genesis, so it must find no client of production. */
+/** In megabytes. ev-reth takes this memory whatever the size of its state: 2.5 GB with its default. */
+const cacheFlag = '--engine.cross-block-cache-size'
+
+/**
+ * The flags of a rehearsal's client. It has production's genesis, so it must find no client of production.
+ * Its cache is small, because it shares a host with the other clients and has only a few accounts.
+ */
 export const isolatedWords = (words: readonly string[], address: string, port: number): string[] => [
   ...optionsIn(words).flatMap(({ name, words: written }) =>
-    outward.test(name || (written[0] ?? '')) ? [] : written,
+    name === cacheFlag || outward.test(name || (written[0] ?? '')) ? [] : written,
   ),
   ...['--disable-discovery', '--nat', 'none', '--addr', address, networkFlags.port, String(port)],
+  ...[cacheFlag, '16'],
 ]
 
 function changesFor(options: readonly Option[], own: OwnClient) {

@@ -59,6 +59,14 @@ test("a rehearsal's client finds no client of production", () => {
   const words =
     'node --chain g.json --trusted-peers e --bootnodes=e -d --enable-discv5-discovery --ws --metrics :9 --port 1 --http'
   expect(isolatedWords(words.split(' '), '127.0.0.41', 30304).join(' ')).toBe(
-    'node --chain g.json --http --disable-discovery --nat none --addr 127.0.0.41 --port 30304',
+    'node --chain g.json --http --disable-discovery --nat none --addr 127.0.0.41 --port 30304 --engine.cross-block-cache-size 16',
   )
 })
+
+test.each(['', ' --engine.cross-block-cache-size 8192', ' --engine.cross-block-cache-size=8192'])(
+  "a rehearsal's client has one small cache, also when production's has the flags 'node%s'",
+  (flags) => {
+    const words = isolatedWords(`node${flags}`.split(' '), '127.0.0.41', 30304)
+    expect(words.join(' ').match(/cache-size.\d+/g)).toEqual(['cache-size 16'])
+  },
+)
