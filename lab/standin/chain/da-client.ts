@@ -5,6 +5,7 @@ import { type DaClient, daClient, daTarget, daTripsToStart } from '../../../src/
 import { exchange } from '../../../src/evnode/rpc/exchange.ts'
 import { jsonRpc } from '../../../src/evnode/rpc/json-rpc.ts'
 import type { Answer } from '../../../src/evnode/rpc/rpc.ts'
+import { NodeFailure } from '../failure.ts'
 import type { Node } from './node.ts'
 
 /** A blob for DA. */
@@ -67,12 +68,25 @@ export const errorOf = (answer: Exclude<Answer<unknown>, { kind: 'ok' }>): strin
       ? 'timeout'
       : answer.why
 
+export const fallsBack = 'DA websocket connection failed, falling back to DA polling'
+
+/** Go's WebSocket library refuses a URL with a user name before it dials. */
+export const mustPoll = (daAddress: string) => daTarget(daAddress).login !== undefined
+
 /**
  * Takes as long as the node's WebSockets to DA, with a plain request for each. A client whose first one fails tries no
  * second (node.md: DA at a start).
  */
-export async function dialDa({ settings, environment }: Node, signal: AbortSignal): Promise<void> {
+export async function dialDa({ settings, environment, log }: Node, signal: AbortSignal): Promise<void> {
   const { daAddress, aggregator } = settings.config
+  if (daAddress !== '' && mustPoll(daAddress)) {
+    const asWebSocket = daAddress.replace(/^http/, 'ws')
+    const error = `failed to connect to blob namespace: cannot dial address ${asWebSocket} for malformed ws or wss URL`
+    log.warn(fallsBack, { error })
+    // The node falls back to the address as it is written.
+    if (asWebSocket === daAddress) throw new NodeFailure(`failed to create blob client: ${error}`)
+    return
+  }
   if (environment.privateNetwork || !aggregator) return
   const { host, port, path } = daTarget(daAddress)
   for (let trip = 0; trip < daTripsToStart && !signal.aborted; trip += 1) {

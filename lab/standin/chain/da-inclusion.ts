@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import { type BlobContent, contentsAt, type DaCall, type Item } from '../../da/blob-content.ts'
-import { callDa, errorOf } from './da-client.ts'
+import { callDa, errorOf, fallsBack, mustPoll } from './da-client.ts'
 import type { DaMarks } from './da-marks.ts'
 import { subscribe } from './da-subscription.ts'
 import type { Node } from './node.ts'
@@ -80,15 +80,20 @@ export class DaInclusion {
     let [isSubscribed, pause] = [false, new AbortController()]
     const wake = () => pause.abort()
     signal.addEventListener('abort', wake, { once: true })
-    void subscribe(settings.config, namespaces, wake, signal).then((isOpen) => {
-      isSubscribed = isOpen
-      if (!isOpen && !signal.aborted) log.warn('DA websocket connection failed, falling back to DA polling')
-    })
+    const syncer = log.of('syncer')
+    if (mustPoll(settings.config.daAddress)) syncer.info('starting poll loop')
+    else
+      void subscribe(settings.config, namespaces, wake, signal).then((isOpen) => {
+        isSubscribed = isOpen
+        if (signal.aborted) return
+        if (!isOpen) log.warn(fallsBack)
+        syncer.info(`starting ${isOpen ? 'follow' : 'poll'} loop`)
+      })
     // With a subscription, the real node at DA's head also knows what came since the last pause.
     let isAtHead = false
     for (
       let height = this.startHeight;
-      !signal.aborted && (this.#isReading || (isAtHead && isSubscribed));
+      !signal.aborted && (this.#isReading || (isAtHead && (isSubscribed || environment.lenient)));
     ) {
       pause = new AbortController()
       const blobs = await contentsAt(call, height, namespaces).catch(() => null)

@@ -1,7 +1,8 @@
 import { isIP } from 'node:net'
+import { unescape as decoded } from 'node:querystring'
 import type { Duplex } from 'node:stream'
 import { connect, createSecureContext, type SecureContext } from 'node:tls'
-import type { Secret } from '../../base/secret.ts'
+import { Secret } from '../../base/secret.ts'
 import { isObject, objectOr } from '../json.ts'
 import { exchange, type Open, withoutEmpty } from './exchange.ts'
 import type { Answer } from './rpc.ts'
@@ -12,6 +13,8 @@ export interface UrlTarget {
   readonly port: number
   readonly tls: boolean
   readonly path: string
+  /** `user:password`, if the URL names a user. */
+  readonly login?: Secret
 }
 
 /** The target of an address, with HTTP as the default scheme; undefined when it is no URL. */
@@ -21,7 +24,14 @@ export function urlTarget(address: string): UrlTarget | undefined {
   const url = new URL(text)
   const tls = url.protocol === 'https:' || url.protocol === 'wss:'
   const port = url.port === '' ? (tls ? 443 : 80) : Number(url.port)
-  return { host: url.hostname.replace(/^\[|\]$/g, ''), port, tls, path: `${url.pathname}${url.search}` }
+  const target = {
+    host: url.hostname.replace(/^\[|\]$/g, ''),
+    port,
+    tls,
+    path: `${url.pathname}${url.search}`,
+  }
+  const login = `${url.username}:${url.password}`
+  return login === ':' ? target : { ...target, login: new Secret(decoded(login)) }
 }
 
 /** A URL without user, password and everything after its host, because hosted nodes have a key there. */
@@ -67,7 +77,9 @@ export async function jsonRpc(
     host: `${target.host}:${target.port}`,
     headers: {
       'content-type': 'application/json',
-      ...(bearer === undefined ? {} : { authorization: `Bearer ${bearer.reveal().toString()}` }),
+      // As in the node's Go client, a token replaces the URL's login.
+      ...(target.login && { authorization: `Basic ${target.login.reveal().toString('base64')}` }),
+      ...(bearer && { authorization: `Bearer ${bearer.reveal().toString()}` }),
     },
     body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
     ...limits,

@@ -13,6 +13,7 @@ import { subscribe } from '../../../../lab/standin/chain/da-subscription.ts'
 import type { Node } from '../../../../lab/standin/chain/node.ts'
 import { signBlock } from '../../../../lab/standin/chain/signed-block.ts'
 import { standinEnvironment } from '../../../../lab/standin/environment.ts'
+import { Secret } from '../../../../src/base/secret.ts'
 import { isSyncing } from '../../../../src/evnode/da.ts'
 import { namespaceHexOf } from '../../../../src/evnode/da-namespace.ts'
 import { scratch } from '../../../host/locally.ts'
@@ -159,6 +160,23 @@ test('a subscriber hears of new blobs, where DA takes WebSockets', async () => {
   }
   await headersOnly(da)
   await expect.poll(() => heard).toBe(1)
+})
+
+test('with a user name in the address a follower polls, and sends Basic auth unless it has a token', async () => {
+  const da = await slowDa()
+  await da.set({ hasWebSockets: true })
+  await headersOnly(da)
+  const sent = new Set<string | undefined>()
+  da.server.on('request', ({ url, headers }) => url === '/' && sent.add(headers.authorization))
+  da.server.on('upgrade', () => sent.add('a WebSocket'))
+  const daAddress = da.route.daAddress.replace('//', '//poll@')
+  for (const daAuthToken of [undefined, new Secret('token')]) {
+    const follower = nodeAt({ route: { ...da.route, daAddress, daAuthToken } })
+    void follower.follow()
+    await follower.counts('d', 1)
+    expect(follower.said).toEqual(['starting poll loop'])
+  }
+  expect([...sent]).toEqual([`Basic ${btoa('poll:')}`, 'Bearer token'])
 })
 
 test('the slow DA lags, and limits its rate', async () => {
