@@ -27,8 +27,9 @@ import {
   relays,
 } from './limits.ts'
 
-/** An escape could hide a method. */
-const forbidden = String.raw`"(${forbiddenPrefixes.join('|')}|debug_(?!trace|getRaw))|\\u00[4-7]`
+const forbidden = `"(${forbiddenPrefixes.join('|')}|debug_(?!trace|getRaw))`
+/** A tag that the program replaces, or an escape that could hide a tag or a method. */
+const rewritten = String.raw`"(?i:finalized|safe)"|\\u00[4-7]`
 /** Any text that looks like a method, and is none of these. */
 const otherThan = (methods: readonly string[]) => `"(?!(?:${methods.join('|')})")[a-z][a-zA-Z0-9]*+_`
 /** The status of an attempt that has waited in vain. One with 503 has done no harm, and one with 502 has failed at a client. */
@@ -48,9 +49,11 @@ const errors = lines(
     `  http-error status ${status} content-type application/json lf-string "%[lua.refusal(${status})]" hdr access-control-allow-origin "*"`,
 )
 
-/** Sorts a request into its lane. The program serves transactions and large requests, and asks through the lanes itself. */
+/** Sorts a request into its lane. The program serves transactions, tags and large requests, and asks through the lanes itself. */
 const sorting = `  http-request set-var(txn.body) req.body
   http-request set-var(txn.head) req.hdrs,length
+  # A request with a body opens no WebSocket, so it passes all rules for calls.
+  http-request del-header Upgrade if { req.body_len gt 0 }
   acl large req.body_len,add(txn.head) ge ${bytesMax.small}
   acl relayed req.hdr(X-Evha-Relayed) -m found
   acl socket req.hdr(Upgrade) -m found
@@ -61,8 +64,9 @@ const sorting = `  http-request set-var(txn.body) req.body
   use_backend newest if { stopping }
   use_backend upgrades if socket
   use_backend lane-send if { req.hdr(X-Evha-Relayed) -m str send }
-  use_backend lane-quick if !large !{ req.body -m reg '${otherThan(quickMethods)}' }
   use_backend relay-large if large !relayed
+  use_backend relay-finalized if { req.body -m reg '${rewritten}' } !relayed
+  use_backend lane-quick if !large !{ req.body -m reg '${otherThan(quickMethods)}' }
   use_backend relay-receipts if !relayed { req.body -m sub eth_sendRawTransactionSync }
   use_backend relay-transactions if !relayed { req.body -m sub eth_sendRawTransaction }
   use_backend lane-call if !large !{ req.body -m reg '${otherThan([...quickMethods, ...callMethods])}' }
@@ -193,7 +197,7 @@ ${lines(targets, (target) => roleBackend(target, targets[0], followerCheck))}`
 }
 
 /** Each part uses the local names of those before it. */
-const parts = ['wire', 'heads', 'calls', 'survivor', 'sends']
+const parts = ['wire', 'heads', 'calls', 'survivor', 'finality', 'sends']
 
 /** `targets` begin with the single sequencer. */
 export function walletProgram([first, ...members]: readonly Target[], socket: string): string {
@@ -211,7 +215,7 @@ ${lines(Object.entries(refusals), ([status, [code, message]]) => `  [${status}] 
 }
 local source = { ${peer(source.name, source.rpc)} }
 local clients = {
-${lines(members, ({ name, application }) => `  { ${peer(name, application)}, hold = "${holdVariable(name)}" },`)}
+${lines(members, ({ name, application, rpc }) => `  { ${peer(name, application)}, node = { ${peer(name, rpc)} }, hold = "${holdVariable(name)}" },`)}
 }
 
 ${lines(parts, (part) => shellFile(`wallets-${part}.lua`))}`

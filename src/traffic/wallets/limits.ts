@@ -12,7 +12,7 @@ export const lanes = {
 } as const
 
 /** Requests that the proxy's program holds in memory, at each proxy. */
-export const relays = { transactions: 1_000, receipts: 2_000, large: 64 } as const
+export const relays = { transactions: 1_000, receipts: 2_000, large: 64, finalized: 1_000 } as const
 
 export const callsAt = (calls: number, proxies: number): number => Math.max(1, Math.floor(calls / proxies))
 

@@ -1,4 +1,4 @@
--- Serves the requests that HAProxy cannot pass on as they are: those with transactions, and those that exceed its buffer.
+-- Serves the requests that HAProxy cannot pass on as they are: those with transactions, tags or escapes, and those that exceed its buffer.
 -- Every question of this part goes through the lanes, so their bounds hold. The proxy numbers the transactions itself,
 -- because a caller's ids may repeat.
 
@@ -154,7 +154,7 @@ local function send_all(lanes, sends)
   return table.concat(answers, ","), status
 end
 
--- Splits a request into runs of transactions and runs of other calls, which keep their order.
+-- Splits a request into runs of transactions, of refused calls and of other calls, which keep their order.
 local function runs_of(calls)
   local runs = {}
   for _, call in ipairs(calls) do
@@ -164,7 +164,8 @@ local function runs_of(calls)
       local waitMs = tonumber(call.params:match('",%s*(%d+)%s*%]') or "") or 0
       call.raw, call.waitMs = batch_of({ raw }), isSync and (waitMs > 0 and math.min(waitMs, receiptWaitMaxMs) or receiptWaitMaxMs) or nil
     end
-    if #runs == 0 or runs[#runs].sends ~= (call.raw ~= nil) then runs[#runs + 1] = { sends = call.raw ~= nil } end
+    local kind = call.refusal and "refused" or call.raw and "sends" or "reads"
+    if #runs == 0 or runs[#runs].kind ~= kind then runs[#runs + 1] = { kind = kind } end
     table.insert(runs[#runs], call)
   end
   return runs
@@ -191,11 +192,16 @@ local function pass_on(applet, lanes, body)
   assert(read_pieces(lanes, headers, function(piece) applet:send(piece) end), "a client's answer broke off")
 end
 
+local function texts_of(calls)
+  local texts = {}
+  for k, call in ipairs(calls) do texts[k] = call.text end
+  return texts
+end
+
 -- The same for a run within a batch: the client's answer without its brackets.
 local function pass_on_run(lanes, calls, write)
-  local texts, last = {}, nil
-  for k, call in ipairs(calls) do texts[k] = call.text end
-  local status, headers = post_in_lane(lanes, "read", batch_of(texts))
+  local last = nil
+  local status, headers = post_in_lane(lanes, "read", batch_of(texts_of(calls)))
   if status ~= 200 then
     for _, call in ipairs(calls) do if call.id then write(answer(call.id, refusal_of(status)), true) end end
     return
@@ -211,6 +217,16 @@ local function pass_on_run(lanes, calls, write)
   if last:find("%S") and last ~= "null" then write(last, isFirst) end
 end
 
+-- Returns the answers to a run of calls that no client gets. A browser may read them, like each refusal of the proxy's.
+local function refuse_all(lanes, calls)
+  local answers = {}
+  for k, call in ipairs(calls) do answers[k] = answer(call.id, call.refusal) end
+  lanes.origin = lanes.origin or "*"
+  return table.concat(answers, ","), 200
+end
+
+local answerers = { sends = send_all, refused = refuse_all }
+
 local function is_forbidden(body)
   for _, prefix in ipairs(forbidden) do if body:find('"' .. prefix, 1, true) then return true end end
   for name in body:gmatch('"debug_(%a*)') do if not (name:find("^trace") or name:find("^getRaw")) then return true end end
@@ -220,14 +236,17 @@ end
 local function relay(applet, lanes)
   local body = applet:receive(requestBytesMax + 1)
   if #body > requestBytesMax then return refuse(applet, "", 413) end
-  -- HAProxy has seen only the first buffer of a large request.
+  body = unescaped(body)
+  -- HAProxy has seen only the first buffer of a large request, and reads no escapes.
   if is_forbidden(body) then return refuse(applet, body, 403) end
   local calls, isBatch = {}, false
-  if body:find("eth_sendRawTransaction", 1, true) then calls, isBatch = calls_of(body) end
+  if body:find("eth_sendRawTransaction", 1, true) or has_tag(body) then calls, isBatch = calls_of(body) end
+  bind_tags(calls)
   local runs = runs_of(calls)
-  if #runs == 0 or #runs == 1 and not runs[1].sends then return pass_on(applet, lanes, body) end
+  if #runs == 0 then return pass_on(applet, lanes, body) end
   if #runs == 1 then
-    local answers, status = send_all(lanes, runs[1])
+    if runs[1].kind == "reads" then return pass_on(applet, lanes, isBatch and batch_of(texts_of(calls)) or calls[1].text) end
+    local answers, status = answerers[runs[1].kind](lanes, runs[1])
     local text = isBatch and batch_of({ answers }) or answers
     begin_answer(applet, status, lanes.origin, { ["content-length"] = tostring(#text) })
     return applet:send(text)
@@ -239,7 +258,7 @@ local function relay(applet, lanes)
     hasBegun = true
   end
   for _, run in ipairs(runs) do
-    if run.sends then write(send_all(lanes, run), true) else pass_on_run(lanes, run, write) end
+    if run.kind == "reads" then pass_on_run(lanes, run, write) else write(answerers[run.kind](lanes, run), true) end
   end
   applet:send("]")
 end

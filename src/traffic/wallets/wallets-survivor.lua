@@ -1,12 +1,6 @@
 -- Answers from a client that cannot answer by itself: its last block may be uncommitted, or it lacks blocks that callers have seen.
 -- Each call is bound to committed blocks. A call that cannot be bound waits for a fit client.
 
-local function set_of(words)
-  local set = {}
-  for word in words:gmatch("%S+") do set[word] = true end
-  return set
-end
-
 local showNoBlock = set_of("eth_chainId net_version web3_clientVersion eth_gasPrice eth_maxPriorityFeePerGas eth_estimateGas")
 local nameTheirBlock = set_of("eth_getBlockByNumber eth_getBlockByHash eth_getBlockReceipts eth_getTransactionByHash eth_getTransactionReceipt eth_getLogs")
 -- The place of the block among the parameters.

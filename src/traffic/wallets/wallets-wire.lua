@@ -10,6 +10,12 @@ local function age(ms) return math.abs(now() - ms) end
 -- HAProxy's truth values are numbers before version 3.1.
 local function is(value) return value == true or value == 1 end
 
+local function set_of(words)
+  local set = {}
+  for word in words:gmatch("%S+") do set[word] = true end
+  return set
+end
+
 local function server(backend, name) return core.backends[backend].servers[name] end
 
 local answerBytesMax, pieceBytes = 4194304, 8192
@@ -107,6 +113,15 @@ local function ask(peer, path, question, extraHeaders)
   return "", 0, {}
 end
 
+-- The same JSON with letters and `_` in plain, so that no escape hides a method or a tag.
+local function unescaped(text)
+  if not text:find("\\u00", 1, true) then return text end
+  return (text:gsub("\\(.%x?%x?%x?%x?)", function(escape)
+    local code = escape:match("^u00([4-7]%x)")
+    return code and string.char(tonumber(code, 16)):match("[%a_]")
+  end))
+end
+
 -- The texts of the elements of a JSON array, or of the members of an object. Other texts have none.
 local function parts_of(text)
   local parts, depth = {}, 1
@@ -161,7 +176,7 @@ local function calls_of(body)
 end
 
 local function question(id, method, params)
-  return '{"jsonrpc":"2.0","id":' .. id .. ',"method":"' .. method .. '","params":' .. params .. "}"
+  return '{"jsonrpc":"2.0",' .. (id and '"id":' .. id .. "," or "") .. '"method":"' .. method .. '","params":' .. params .. "}"
 end
 
 -- An outcome is the member `result` or `error` of an answer, with its name.

@@ -37,6 +37,8 @@ export class Member {
   role: 'follower' | 'leader' | 'single' | 'down' = 'follower'
   state: 'up' | 'hangs' | 'dead' = 'up'
   stored = 1
+  /** The node's included height; null before the first. */
+  included: number | null = null
   /** More requests at once get status 429. */
   limit = 500
   socketsMax = 500
@@ -44,6 +46,8 @@ export class Member {
   peak = 0
   /** The methods of all calls but the proxy's questions for the head. */
   readonly asked: string[] = []
+  /** The bodies of all requests. */
+  readonly bodies: string[] = []
   readonly pool = new Set<string>()
   /** The block of each transaction, by hash. */
   readonly mined = new Map<string, number>()
@@ -85,8 +89,13 @@ export class Member {
     })
     client.keepAliveTimeout = 0
     onTestFinished(() => client.closeAllConnections())
-    const node = createServer((_, response) => {
+    const node = createServer((request, response) => {
       if (this.role === 'down') return void response.destroy()
+      if (request.url?.endsWith('/GetMetadata'))
+        return void text(request).then(
+          (body) => this.#metadata(body, response),
+          () => undefined,
+        )
       response.end(
         this.role === 'single'
           ? `{"lastBlockHeight":"${this.stored}"}`
@@ -96,8 +105,17 @@ export class Member {
     return { name: this.name, application: await served(client), rpc: await served(node) }
   }
 
+  #metadata(body: string, response: ServerResponse): void {
+    if (this.included === null || JSON.parse(body).key !== 'd')
+      return void response.writeHead(404).end('{"code":"not_found"}')
+    const value = Buffer.alloc(8)
+    value.writeBigUInt64LE(BigInt(this.included))
+    response.end(JSON.stringify({ value: value.toString('base64') }))
+  }
+
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await text(request)
+    this.bodies.push(body)
     if (body.includes('debug_traceCrash')) this.state = 'dead'
     if (this.state === 'dead') return void response.destroy()
     if (this.state === 'hangs') return

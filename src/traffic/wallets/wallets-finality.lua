@@ -1,0 +1,105 @@
+-- Replaces the tags `finalized` and `safe` by the highest block that a member has included on DA.
+-- A client must never see these tags: ev-node sets them a few blocks below the head, whatever DA has.
+
+local includedEveryMs = 500
+
+-- The place of the block among a method's parameters. With 0 a method names no block, and may carry any text.
+local blockPlaces = {}
+for place, methods in pairs({
+  [0] = [[debug_traceTransaction debug_traceBlock debug_traceBlockByHash eth_fillTransaction eth_sendTransaction
+    eth_signTransaction eth_signTypedData web3_sha3]],
+  [[eth_getBlockByNumber eth_getHeaderByNumber eth_getBlockReceipts eth_getBlockTransactionCountByNumber eth_getLogs
+    eth_getTransactionByBlockNumberAndIndex eth_getRawTransactionByBlockNumberAndIndex eth_getUncleCountByBlockNumber
+    eth_getUncleByBlockNumberAndIndex debug_getRawHeader debug_getRawBlock debug_getRawTransactions debug_getRawReceipts
+    debug_traceBlockByNumber trace_block trace_replayBlockTransactions]],
+  [[eth_getBalance eth_getTransactionCount eth_getCode eth_getAccount eth_getAccountInfo eth_getStorageValues eth_feeHistory
+    eth_call eth_callMany eth_estimateGas eth_createAccessList eth_simulateV1 debug_traceCall debug_traceCallMany trace_callMany]],
+  "eth_getStorageAt eth_getProof trace_call trace_rawTransaction",
+}) do
+  for method in pairs(set_of(methods)) do blockPlaces[method] = place end
+end
+-- What reth calls those parameters, in lower case and without `_`.
+local blockNames = set_of("number hash block blocknumber blockid newestblock filter statecontext")
+local tags = set_of("finalized safe")
+
+local base64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+
+-- The node stores a height in eight bytes, little-endian. The first six are enough.
+local function height_in(body)
+  local digits, bits = body:match('"value": *"([%w+/]+)="'), 0
+  if digits == nil or #digits ~= 11 then return nil end
+  for at = 1, 8 do bits = bits << 6 | base64:find(digits:sub(at, at), 1, true) - 1 end
+  return (string.unpack("<I6", string.pack(">I6", bits)))
+end
+
+-- What a silent node has included is still on DA, so its last answer counts until it gives another.
+for _, client in ipairs(clients) do
+  local node = client.node
+  node.timeoutMs = patienceMs
+  repeat_until_over(is_over, function()
+    local body, status = ask(node, "/evnode.v1.StoreService/GetMetadata", '{"key":"d"}')
+    if status == 200 or status == 404 then node.included = height_in(body) end
+    node.isAsked = true
+    core.msleep(includedEveryMs)
+  end, function() hang_up(node) end)
+end
+
+-- The included height, or nil while it is unknown. From now on reads go only to clients that have this block.
+local function show_included()
+  local cameMs, included = now(), -1
+  for _, client in ipairs(clients) do
+    -- A new process has not heard everybody yet.
+    while not (shown and client.node.isAsked) and age(cameMs) < 2 * patienceMs do core.msleep(10) end
+    if not isSingle or client.name == source.name then included = math.max(included, client.node.included or -1) end
+  end
+  if included < 0 or shown == nil then return nil end
+  included = math.min(included, top)
+  show(included)
+  return included
+end
+
+-- Whether a tag is a whole value in this JSON text. The client reads tags in any case.
+local function has_tag(text)
+  local lower = text:lower()
+  for tag in pairs(tags) do if lower:find('[%[:,]%s*"' .. tag .. '"%s*[,%]}]') then return true end end
+  return false
+end
+
+-- The parameters with `bind` applied to their block, or nil if a tag stands where the proxy does not know its meaning.
+local function bound_params(call, bind)
+  local place, parts = blockPlaces[call.method], parts_of(call.params)
+  if place == nil then return nil end
+  if place == 0 then return call.params end
+  if call.params:find("^%[") then
+    parts[place] = parts[place] and bind(parts[place])
+    return batch_of(parts)
+  end
+  for k, member in ipairs(parts) do
+    if blockNames[(member:match('^%s*"([%w_]+)"') or ""):lower():gsub("_", "")] then parts[k] = bind(member) end
+  end
+  local params = "{" .. table.concat(parts, ",") .. "}"
+  return not has_tag(params) and params or nil
+end
+
+local tagRefused = failure(-32602, "the proxy takes the tags finalized and safe only as the block of a call that reads blocks, logs or state; "
+  .. "ask eth_getBlockByNumber for the finalized block, and send its number")
+local tagUnknown = failure(-32002, "the finalized block is unknown: no member has reported a block that is included on DA; try again later")
+
+-- Gives each call with a tag a new `text`, or a `refusal`. All calls of a request get the same height.
+local function bind_tags(calls)
+  local included, isAsked = nil, false
+  for _, call in ipairs(calls) do
+    local function bind(text)
+      if not has_tag("[" .. text .. "]") then return text end
+      if not isAsked then included, isAsked = show_included(), true end
+      if included == nil then call.refusal = tagUnknown end
+      return (text:gsub('"(%a+)"', function(word) return included and tags[word:lower()] and string.format('"0x%x"', included) end))
+    end
+    if has_tag(call.text) then
+      local params = call.params
+      if has_tag(params) then params = bound_params(call, bind) end
+      -- The call is written anew, so that the client reads nothing that the proxy has overlooked, such as a second `params`.
+      if call.method and params then call.text = question(call.id, call.method, params) else call.refusal = tagRefused end
+    end
+  end
+end

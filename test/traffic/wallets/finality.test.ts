@@ -1,0 +1,137 @@
+// The tags `finalized` and `safe` stand for the included height, and no client is asked for its own.
+
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { request } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { describe, expect, test } from 'vitest'
+import { haproxy } from '../proxy-files.ts'
+import { type Answer, call, cluster, hashOf, send, soon, times, who } from './members.ts'
+
+const finalBlock = call('eth_getBlockByNumber', 'finalized', false)
+const chainOf = (length: number) => times(length, (k) => `0xa${k}`)
+const unknown = { code: -32_002, message: expect.stringContaining('the finalized block is unknown') }
+const refused = { code: -32_602, message: expect.stringContaining('send its number') }
+
+async function clusterAt(head: number) {
+  const made = await cluster()
+  for (const one of made.all) one.blocks = chainOf(head + 1)
+  const final = async () =>
+    Number(((await made.result(finalBlock)) as { number: string } | undefined)?.number)
+  return { ...made, final }
+}
+
+describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
+  test('the finalized block is the highest that a member has included, and unknown before the first', async () => {
+    const { a, b, c, ask, final, proxy, readers } = await clusterAt(70_000)
+    expect(await ask([finalBlock, who, { ...who, id: 'safe' }])).toMatchObject([
+      { error: unknown },
+      { result: expect.any(String) },
+      { id: 'safe', result: expect.any(String) },
+    ])
+    ;[a.included, b.included, c.included] = [66_047, 255, 3]
+    await expect.poll(final, soon).toBe(66_047)
+    await proxy.reload()
+    expect(await final()).toBe(66_047)
+    // Its blocks stay on DA when a member is lost.
+    ;[a.role, a.state, b.role] = ['down', 'dead', 'leader']
+    await readers('c')
+    expect(await final()).toBe(66_047)
+    c.included = 66_048
+    await expect.poll(final, soon).toBe(66_048)
+    // After a rollback only the single sequencer counts.
+    ;[a.role, a.state, a.stored, a.included] = ['single', 'up', 70_000, 500]
+    await expect.poll(final, soon).toBe(500)
+    a.included = null
+    await expect.poll(() => ask(finalBlock), soon).toMatchObject({ error: unknown })
+  })
+
+  test('a client that lacks the included block is not asked for it', async () => {
+    const { a, b, result } = await cluster()
+    // Reads would go to the follower that lags.
+    a.included = 2
+    for (const one of [a, b]) one.blocks.push('0xa2')
+    const answers: unknown[] = []
+    await expect
+      .poll(async () => {
+        answers.push(...(await Promise.all(times(6, () => result(finalBlock)))))
+        return answers.at(-1)
+      }, soon)
+      .toMatchObject({ hash: '0xa2' })
+    expect(answers).not.toContain(null)
+  })
+
+  test('a tag in the place of a block is replaced, however it is written; elsewhere it is data or an error', async () => {
+    const { all, a, ask, post, final } = await clusterAt(30)
+    a.included = 17
+    await expect.poll(final, soon).toBe(17)
+    const bodies = () => all.flatMap((one) => one.bodies.splice(0))
+    /** The parameters with which the call reaches a client. */
+    const passed = async (body: unknown) => {
+      bodies()
+      await ask(body)
+      return bodies().flatMap((one) => (/"id": ?7/.test(one) ? JSON.parse(one).params : []))
+    }
+    const data = { note: 'safe', safe: ['finalized'], code: 'say "safe' }
+    const padding = 'ab'.repeat(40_000)
+    for (const [method, params] of [
+      ['eth_getBalance', (tag) => ['0x01', tag]],
+      ['eth_getStorageAt', (tag) => ['0x01', 'safe', { blockNumber: tag }]],
+      ['eth_getLogs', (tag) => [{ fromBlock: tag, toBlock: tag }]],
+      ['eth_call', (tag) => [data, tag, data]],
+      ['eth_call', (tag) => [{ padding }, tag]],
+      ['eth_call', () => [data]],
+      ['debug_traceTransaction', () => ['0x01', data]],
+      ['other_method', () => [{ safe: true, code: 'say "safe' }]],
+    ] satisfies [string, (tag: string) => unknown[]][])
+      for (const tag of ['finalized', 'safe', 'FinaliZED', '\\u0073af\\u0045']) {
+        const body = JSON.stringify({ ...call(method, ...params('TAG')), id: 7 }, null, 1)
+        expect(await passed(body.replaceAll('TAG', tag)), `${method} at ${tag}`).toEqual(params('0x11'))
+      }
+    const named = { ...call('eth_getCode'), id: 7, params: { address: '0x01', block_number: 'safe' } }
+    expect(await passed(named)).toEqual([{ address: '0x01', block_number: '0x11' }])
+    expect(
+      await passed('{"id":7,"method":"eth_getCode","params":["0x01","safe"],"params":["0x02"]}'),
+    ).toEqual(['0x02'])
+
+    const others = [
+      call('eth_newFilter', { toBlock: 'finalized' }),
+      call('eth_callBundle', { stateBlockNumber: 'SAFE' }),
+      { ...named, params: { at: 'safe' } },
+      ['2.0', 1, 'eth_getBlockByNumber', ['finalized', false]],
+    ]
+    const batch = [
+      finalBlock,
+      ...others,
+      { ...send('0x01'), id: 'safe' },
+      call('eth_getBalance', '0x01', 'safe'),
+    ]
+    expect(await ask<Answer[]>(batch)).toMatchObject([
+      { result: { number: '0x11' } },
+      ...others.map(() => ({ error: refused })),
+      { id: 'safe', result: hashOf('0x01') },
+      { result: '0x11' },
+    ])
+    const alone = await post(others[0])
+    expect([alone.headers.get('access-control-allow-origin'), await alone.json()]).toMatchObject([
+      '*',
+      { id: 1, error: refused },
+    ])
+    expect(bodies().filter((one) => /safe|finalized/i.test(one))).toEqual([])
+  })
+
+  test('a call that also asks for another protocol is a call like any other', async () => {
+    const { a, url, final } = await clusterAt(5)
+    a.included = 2
+    await expect.poll(final, soon).toBe(2)
+    const upgrading = async (body: string) => {
+      const asked = request(url, { method: 'POST', headers: { connection: 'upgrade', upgrade: 'other' } })
+      return json((await once(asked.end(body), 'response'))[0])
+    }
+    expect(await upgrading(JSON.stringify(finalBlock))).toMatchObject({ result: { number: '0x2' } })
+    expect(await upgrading(JSON.stringify(who))).toMatchObject({ result: expect.stringMatching(/0xa5$/) })
+    expect(await upgrading('{"id":7,"method":"\\u0061dmin_peers"}')).toMatchObject({
+      error: { code: -32_601 },
+    })
+  })
+})
