@@ -1,4 +1,5 @@
 import { certificatesOn } from '../chain/da/certificates.ts'
+import { roleOn } from '../chain/role.ts'
 import { type DaClient, type DaOptions, daClient, daTarget } from '../evnode/da.ts'
 import { type NodeRpc, nodeRpc, type RpcOptions } from '../evnode/rpc/rpc.ts'
 import type { AuditEntry } from '../remote/audit.ts'
@@ -30,7 +31,10 @@ export const realWorld: World = {
   clock: realClock,
   random: Math.random,
   openHosts,
-  rpc: ({ spec, remote }, options) => nodeRpc(() => remote.tunnel(spec.rpc), options),
+  rpc: (host, options) => {
+    const rpc = nodeRpc(() => host.remote.tunnel(host.spec.rpc), options)
+    return { ...rpc, raftNode: () => roleOn(host, rpc, options, realClock.now) }
+  },
   da: (through, options) => {
     const { host, port } = daTarget(options.address)
     const authorities = () => certificatesOn(through, realClock.now())
