@@ -4,6 +4,7 @@ set -eu
 task=$1 dir=$2 unit=$3 work=$4 swapping=$5 hold=$6 own=$7 node=$8 follower=$9
 . refuse-beside.sh
 . client-data.sh
+. client-signal.sh
 # Stops the client and blocks it with a drop-in. Then every file and directory of the copy replaces the one of the same
 # name, except the client's own identity. The copy is complete before this begins, so an interrupted swap continues
 # where it stopped. Until it is finished the client cannot start, after a reboot either.
@@ -15,7 +16,7 @@ swap() (
   fi
   mkdir -p "$work/before" "$work/tree" "${hold%/*}"
   hold_client "$swapping" "$hold"
-  systemctl stop "$unit" || :
+  signal_if_slow "$(open_in . | cut -d ' ' -f 1)" systemctl stop "$unit" || :
   state=$(systemctl show "$unit" --property=ActiveState)
   why=
   case ${state#*=} in inactive|failed) why=$(open_in .) ;; *) why="$unit, which is ${state#*=}" ;; esac

@@ -4,7 +4,7 @@ import type { ClientPlan } from './plan.ts'
 import type { InContainer, OnHost } from './running-client.ts'
 
 /** A client writes its newest blocks to the disk when it stops. */
-const stopSeconds = 120
+export const stopSeconds = 120
 
 /** The unit of a new client. `start` is its program with all flags; `image` the pinned image of a container. */
 export function clientUnitText(plan: ClientPlan, start: readonly string[], image: string): string {

@@ -16,6 +16,7 @@ import { runCommand, runExact, runOk, whyIn } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { clientUnit, commandFile, pathOnHost } from '../client-service.ts'
 import { writtenSpec } from '../compare-clients.ts'
+import { stopSeconds } from '../install/client-unit.ts'
 import { type InContainer, type RunningClient, runningClient } from '../install/running-client.ts'
 
 export interface ClientChange {
@@ -29,7 +30,7 @@ export interface ClientChange {
 export interface NewClient {
   /** '' for a service of Compose. */
   readonly unit: string
-  /** The container of that service; absent in older journals. */
+  /** Absent for a program of the host, and in older journals. */
   readonly container?: string
   /** The command that restarts it with its files. */
   readonly restart: readonly string[]
@@ -111,7 +112,7 @@ export async function installNewClient(
   if (binary !== undefined) await tryProgram(context, host, `${program}.evha-new`)
   return {
     unit,
-    ...(compose === null ? {} : { container: compose.name }),
+    ...(runs.kind === 'host' ? {} : { container: runs.name }),
     restart: compose === null ? restartUnit(unit).argv : composeUp(compose),
     files: files.map(({ path }) => path),
     ...rules,
@@ -217,7 +218,7 @@ function composeUp(runs: InContainer): string[] {
     ...(compose('version').startsWith('1.') ? ['docker-compose'] : ['docker', 'compose']),
     ...['-p', compose('project'), '--project-directory', compose('project.working_dir'), ...variables],
     ...composeFiles(runs).flatMap((path) => ['-f', path]),
-    ...['up', '-d', '--no-deps', '--force-recreate', '-t', '120', compose('service')],
+    ...['up', '-d', '--no-deps', '--force-recreate', '-t', String(stopSeconds), compose('service')],
   ]
 }
 

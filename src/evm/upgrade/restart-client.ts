@@ -11,6 +11,7 @@ import type { CommonContext, Host } from '../../step/step.ts'
 import { clientStartedMs } from '../client-start.ts'
 import { silence } from '../client-state.ts'
 import { executionOn } from '../execution.ts'
+import { stopSeconds } from '../install/client-unit.ts'
 import { runningClient } from '../install/running-client.ts'
 import type { ClientChange, NewClient } from './new-client.ts'
 
@@ -39,6 +40,7 @@ export const restartClientWords = ({ own, client, node, afterwards }: ClientRest
       container: own.container ?? '',
       url: client.ethUrl,
       seconds: clientStartMaxMs / 1_000,
+      stop: stopSeconds,
     },
     ...own.restart,
   )

@@ -5,6 +5,7 @@ dir=$1 unit=$2 old=$3 hold=$4 own=$5 node=$6 follower=$7
 . refuse-beside.sh
 . unit-control.sh
 . client-data.sh
+. client-signal.sh
 moving=$old.moving
 beside "$node"
 beside "$follower"
@@ -12,8 +13,8 @@ if [ -d "$old" ] && [ ! -e "$moving" ]; then start_unit "$unit"; exit 0; fi
 mkdir -p "$old" "${hold%/*}"
 : > "$moving"
 hold_client "$moving" "$hold"
-end_unit "$unit" || kill_unit "$unit"
 cd "$dir"
+signal_if_slow "$(open_in . | cut -d ' ' -f 1)" end_unit "$unit" || kill_unit "$unit"
 why=$(open_in .)
 if [ -n "$why" ]; then
   if [ -z "$(ls -A "$old")" ]; then rmdir -- "$old"; release_client "$moving" "$hold"; start_unit "$unit"; fi
