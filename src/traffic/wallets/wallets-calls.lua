@@ -2,8 +2,6 @@
 
 -- A client forgets a filter that nobody has polled for five minutes.
 local homesMax, filterLastsMs = 20000, 300000
--- A client that lacks more of the shown blocks is a new or a stale one, and not a member that was rewound.
-local rewoundBlocksMax = 100
 local homes, earlierHomes, homeCount = {}, {}, 0
 
 local function is_held(txn, client) return math.abs(txn.f:date(0, "ms") - txn:get_var(client.hold)) < holdMs end
@@ -130,10 +128,10 @@ core.register_fetches("is_full", function(txn)
   return txn.f:fe_conn("users") + txn.f:fe_conn("attempt") > math.max(all // 3, all - 4000) and 1 or 0
 end)
 
--- A last member counts too, or a load balancer would keep wallets from its committed blocks.
+-- Some client must take transactions. A last member counts too, or a load balancer would keep wallets from its committed blocks.
 core.register_fetches("is_healthy", function()
   for _, client in ipairs(clients) do
-    if is_allowed(client) and shown and client.committed >= shown - rewoundBlocksMax then return 1 end
+    if shown and rank_for_send(client) > 0 and client.committed >= shown - rewoundBlocksMax then return 1 end
   end
   return 0
 end)

@@ -53,7 +53,7 @@ local function show_included()
     if not isSingle or client.name == source.name then included = math.max(included, client.node.included or -1) end
   end
   if included < 0 or shown == nil then return nil end
-  included = math.min(included, top)
+  included = math.min(included, math.max(top, confirmed))
   show(included)
   return included
 end

@@ -8,11 +8,18 @@ local restMs, slowMs = 250, 500
 local patienceMs = 2000
 -- A heavy call may keep its client silent, and is not repeated. So it is given up only after this time.
 local silenceMaxMs = 15000
+-- A client that lacks more of the committed blocks is a new or a stale one, and not a member that was rewound.
+local rewoundBlocksMax = 100
 local backends = { "chain", "heavy" }
 
 local named = {}
--- The highest committed block, and what that was one and two periods ago.
+-- The highest committed block of the clients that answer now, and what that was one and two periods ago.
+-- One client may be wrong, so this height falls when that client takes its word back or fails.
 local top, dueNext, due = 0, math.maxinteger, math.maxinteger
+-- The highest block that two clients have had, or that the single sequencer has stored. It never falls.
+local confirmed = 0
+-- The newest block for which two clients have named the same hash, and when they last did.
+local agreed, agreedMs = nil, 0
 -- The highest block that any caller may have seen. No later call meets a client without it.
 local shown, shownHash = nil, nil
 -- When a client could last take reads, and when an answer last waited.
@@ -21,7 +28,8 @@ local isSingle, isCrowded, isOver = false, false, false
 
 local function is_over() return isOver end
 
-local function is_current(client) return client.head ~= nil and client.head.number >= math.min(due, top) end
+local function is_near(client) return client.head ~= nil and client.head.number >= confirmed - rewoundBlocksMax end
+local function is_current(client) return is_near(client) and client.head.number >= math.min(due, top) end
 local function is_alone(client) return client.committed < client.last.number and age(client.headMs) > patienceMs end
 local function is_allowed(client) return client.head ~= nil and (not isSingle or client.name == source.name) end
 
@@ -55,23 +63,29 @@ local function show(height, hash)
   steer()
 end
 
-local function is_committed(client)
+local function has_second(client)
   for _, other in ipairs(clients) do
     local head = other ~= client and other.head
     if head and (head.hash == client.head.hash or head.parent == client.head.hash) then return true end
   end
-  return client.head.hash == shownHash
+  return false
 end
 
 local function judge()
+  local newest = nil
+  top = -1
   for _, client in ipairs(clients) do
-    if client.head and client.committed < client.head.number and is_committed(client) then client.committed = client.head.number end
-    top = math.max(top, client.committed)
+    local head = client.head
+    local hasSecond = head and has_second(client)
+    if hasSecond or head and head.hash == shownHash then client.committed = head.number end
+    if hasSecond and (newest == nil or head.number > newest.number) then newest = head end
+    if is_allowed(client) then top, confirmed = math.max(top, client.committed), math.max(confirmed, math.min(top, client.committed)) end
   end
+  if newest then agreed, agreedMs = newest, now() end
   -- An empty client must not count as the head because it has answered first.
   for _, client in ipairs(clients) do if not client.isKnown then return end end
   -- The process before a reload may have shown any committed block.
-  shown = shown or top
+  shown = shown or math.max(top, confirmed)
   for _, client in ipairs(clients) do
     if client.isOpen ~= is_current(client) then
       client.isOpen = not client.isOpen
@@ -142,17 +156,29 @@ local function continues(client, old, new)
   return (ask_block(client, string.format("0x%x", old.number)) or {}).hash == old.hash
 end
 
+-- A client that is ahead would put the others out. So it must have the block on which two clients agree, or it has another chain.
+local function is_astray(client, new)
+  local block = agreed
+  if isSingle or block == nil or age(agreedMs) > silenceMaxMs or new.number <= block.number + 1 then return false end
+  if client.comparedMs > client.eraMs and age(client.comparedMs) < slowMs then return false end
+  local own = ask_block(client, string.format("0x%x", block.number))
+  if own and own.hash ~= block.hash then return true end
+  client.comparedMs = now()
+  return false
+end
+
 local function inspect(client)
   local stored = stored_by_single(client)
   client.askedMs = now()
   local new, status = ask_block(client, "latest")
   if new and client.last and not continues(client, client.last, new) then begin_era(client) end
+  client.isAstray = new and is_astray(client, new)
   client.napMs, client.askedMs = math.max(1, math.min(20, age(client.askedMs) // 2)), nil
   client.isRefusing = status == 429
   if client.isRefusing then
     -- A full client is busy, not dead: its calls go on.
     client.isKnown, client.isSlow, client.heardMs = true, true, now()
-  elseif not new then
+  elseif not new or client.isAstray then
     client.last = nil
     begin_era(client)
     for _, backend in ipairs(backends) do cut_off(client, backend) end
@@ -160,6 +186,7 @@ local function inspect(client)
     if client.last == nil or new.hash ~= client.last.hash then client.headMs, client.committed = now(), new.number - 1 end
     client.head, client.last, client.committed = new, new, math.max(client.committed, new.number - 1)
     if stored >= new.number then client.committed = new.number end
+    confirmed = math.max(confirmed, math.min(stored, new.number))
     client.answered, client.isKnown, client.seenMs = client.begun, true, now()
   end
   judge()
@@ -181,6 +208,16 @@ end
 local function is_up(name) return server("role-" .. name, "rpc"):get_stats().status:find("^UP") ~= nil end
 local function is_overdue(sinceMs, limitMs) return sinceMs ~= nil and age(sinceMs) > limitMs end
 
+-- Reads must not wait for ever for a block that was shown on the word of one client, and that no client has any more.
+-- While a client is silent that block may be a true one, which the others get after an election. So it is given more time.
+local missedMs = nil
+local function forget_unconfirmed()
+  local heard, kept = 0, math.max(top, confirmed)
+  for _, client in ipairs(clients) do heard = heard + ((client.head or client.isAstray) and 1 or 0) end
+  missedMs = shown and shown > kept and top >= 0 and (heard > 1 or isSingle) and (missedMs or now()) or nil
+  if is_overdue(missedMs, heard == #clients and patienceMs or silenceMaxMs) then shown, shownHash = kept, nil end
+end
+
 local periodMs = now()
 local function keep_watch()
   local isStopping = is(core.get_info().Stopping)
@@ -192,7 +229,8 @@ local function keep_watch()
     local isSilent = is_overdue(client.askedMs, patienceMs) and age(client.heardMs) > patienceMs
     if isSilent and (client.head or not client.isKnown) then cut_off(client, "chain") end
   end
-  if age(periodMs) >= patienceMs then due, dueNext, periodMs = dueNext, top, now() end
+  if age(periodMs) >= patienceMs then due, dueNext, periodMs = dueNext, math.max(top, confirmed), now() end
+  forget_unconfirmed()
   judge()
   -- After a reload this process checks no role any more, and hands all new requests to the next one.
   if isStopping then
@@ -213,7 +251,7 @@ for _, client in ipairs(clients) do
   named[client.name], client.timeoutMs = client, silenceMaxMs
   client.eraMs, client.heardMs, client.seenMs, client.ledMs, client.committed, client.isOpen = 0, 0, 0, 0, -1, false
   -- These count the proxy's questions for the head.
-  client.begun, client.answered, client.doubted, client.napMs = 0, 0, 0, 1
+  client.begun, client.answered, client.doubted, client.napMs, client.comparedMs = 0, 0, 0, 1, 0
   repeat_until_over(is_over, function() follow(client) end, function()
     hang_up(client)
     if client.name == source.name then hang_up(source) end

@@ -31,7 +31,7 @@ local function share(sends, first)
     send.awaited = {}
     for _, client in ipairs(is_accepted(send.outcome) and clients or {}) do
       local batch = client.outbox
-      if client.name ~= first and client.isOpen and batch.bytes < outboxBytesMax then
+      if client.name ~= first and is_near(client) and batch.bytes < outboxBytesMax then
         batch[#batch + 1] = question(#batch + 1, "eth_sendRawTransaction", send.raw)
         batch.sends[#batch], batch.bytes, send.awaited[client] = send, batch.bytes + #send.raw, true
       end
@@ -108,6 +108,8 @@ repeat_until_over(is_over, function()
   if age(turnedMs) > 5 * patienceMs then lately, earlier, turnedMs = {}, lately, now() end
   busyMs = now()
   local heights = {}
+  -- The blocks above both may have been a wrong client's.
+  scanned = math.min(scanned, math.max(top, shown or 0))
   for height = scanned + 1, math.min(top, scanned + 10) do heights[#heights + 1] = height end
   local blocks = ask_each(scanner, "read", "eth_getBlockByNumber", heights, function(height) return string.format('["0x%x",false]', height) end)
   for k, height in ipairs(heights) do

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { haproxy } from '../proxy-files.ts'
-import { type Answer, call, cluster, early, gate, send, soon, times, trace, who } from './members.ts'
+import { type Answer, call, cluster, early, gate, hashOf, send, soon, times, trace, who } from './members.ts'
 
 const receipt = (hash: string) => call('eth_getTransactionReceipt', hash)
 const from = (address: string) => ({ headers: { 'x-forwarded-for': address } })
@@ -114,6 +114,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       .toMatchObject({ hash: '0xa0' })
     await expect.poll(() => result(call('eth_blockNumber')), soon).toBe('0x2')
     expect((await fetch(`${url}/health`)).status).toBe(200)
+    expect(await result(send('0x01'))).toBe(hashOf('0x01'))
     // This client would deny a receipt that a caller has got.
     const asked = a.count('eth_getTransactionReceipt')
     const denied = result(receipt('0xf2'))
@@ -122,6 +123,52 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     b.mined.set('0xf2', 2)
     b.state = 'up'
     expect(await denied).toMatchObject({ blockNumber: '0x2' })
+  })
+
+  test('a client that shows a longer chain for a while stops neither transactions nor reads', async () => {
+    const { a, b, c, result, readers, url } = await cluster()
+    b.blocks = [...a.blocks, ...times(500, (k) => `0xbad${k}`)]
+    const grows = setInterval(() => b.blocks.push(`0xbad${b.blocks.length}`), 50)
+    onTestFinished(() => clearInterval(grows))
+    // The proxy believes a block with a child, and shows it.
+    await readers('b')
+    expect(await result()).toMatch(/^b 0xbad/)
+    // The other clients could still make the next block.
+    await result(send('0x01'))
+    await expect.poll(() => [a.pool.size, c.pool.size], soon).toEqual([1, 1])
+    clearInterval(grows)
+    b.blocks = [...a.blocks]
+    await readers('b', 'c')
+    expect(await Promise.all([result(), result(send('0x03'))])).toEqual([
+      expect.stringMatching(/0xa1$/),
+      hashOf('0x03'),
+    ])
+    expect((await fetch(`${url}/health`)).status).toBe(200)
+  })
+
+  test('a client with another chain gets no call, however long that chain is', async () => {
+    const { a, b, result, readers } = await cluster()
+    b.blocks = times(500, (k) => `0xbad${k}`)
+    await readers('c')
+    expect(await Promise.all([result(), result(send('0x01'))])).toEqual(['c 0xa1', hashOf('0x01')])
+    expect([b.asked, a.pool.size]).toEqual([[], 1])
+    b.blocks = a.blocks
+    await readers('b', 'c')
+  })
+
+  test('/health fails when only a stale client is left, which gets no transaction', async () => {
+    const { a, b, c, post, readers, url } = await cluster()
+    const health = async () => (await fetch(`${url}/health`)).status
+    // No read has shown these blocks.
+    for (const one of [a, b]) one.blocks = times(500, (k) => `0xa${k}`)
+    await readers('b')
+    expect(await health()).toBe(200)
+    for (const one of [a, b]) one.state = 'dead'
+    await expect.poll(health, soon).toBe(503)
+    const sent = post(send('0x01'))
+    expect([await early(sent), c.pool.size]).toEqual(['waits', 0])
+    a.state = 'up'
+    expect([(await sent).status, await health()]).toEqual([200, 200])
   })
 
   test('a WebSocket goes to a follower that has room, and is closed when that is elected', async () => {
