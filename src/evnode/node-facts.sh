@@ -8,5 +8,5 @@ log_suffix=vlog
 memtable_suffix=mem
 # How a node's flags start in `start --help`.
 flags_begin=--evnode.
-# neededFlags in version.ts
-needed_flags='evnode.raft.election_timeout evnode.raft.snapshot_threshold'
+# askedFlags in version.ts
+asked_flags='evnode.raft.election_timeout evnode.raft.snapshot_threshold evnode.node.promotable'

@@ -70,9 +70,32 @@ export function versionInWords(said: string): string {
 /** The newest flags of `start` that members need (node.md: Version). */
 export const neededFlags = ['evnode.raft.election_timeout', 'evnode.raft.snapshot_threshold'] as const
 
+/** Older builds also fall back to HTTP, but then read nothing from DA (node.md: Polling DA). */
+export const pollsSince = 'v1.1.4'
+/** That release brought no new flag. This one came with the next. */
+const flagAfterPolling = 'evnode.node.promotable'
+
+/** The flags that evha looks for in `start --help`. */
+export const askedFlags = [...neededFlags, flagAfterPolling] as const
+
+/** What a binary says about itself. `knownFlags` is null when it lists no flag of a node. */
+export interface Build {
+  readonly version: string
+  readonly knownFlags: readonly string[] | null
+}
+
+/** Whether a build follows DA without a WebSocket. Its flags count first, because its version may be its application's. */
+export function canPoll({ version, knownFlags }: Build): boolean {
+  if (knownFlags?.includes(flagAfterPolling) === true) return true
+  const said = readVersion(version)
+  return (
+    said.kind === 'release' && said.atLeast(pollsSince) && (knownFlags === null || !said.atLeast('v1.2.0'))
+  )
+}
+
 /**
  * The problem of a binary; null when none is known. `start --help` decides, because some builds report the versions of
- * other modules, or none (node.md: Version). `known` are the flags of `neededFlags` in its output, null when it lists
+ * other modules, or none (node.md: Version). `known` are the flags of `askedFlags` in its output, null when it lists
  * no flag of a node; only then does the version count. A separate check compares the digests on all nodes.
  */
 export function binaryProblem(said: string, known: readonly string[] | null): ConfigProblem | null {

@@ -22,7 +22,7 @@ about_program() {
   echo "version $(timeout 15 "$@" version 2>&1 | tr '\n' ' ')"
   help=$(timeout 15 "$@" start --help 2>&1 || :)
   case $help in *"$flags_begin"*) echo 'help there' ;; esac
-  for flag in $needed_flags; do
+  for flag in $asked_flags; do
     case $help in *"--$flag "*) echo "flag $flag" ;; esac
   done
 }

@@ -8,7 +8,7 @@ export interface Binary {
   readonly sha256: string
   /** The output of its `version`. */
   readonly version: string
-  /** The flags of `neededFlags` that its `start --help` lists; null when it lists no flag of a node. */
+  /** The flags of `askedFlags` that its `start --help` lists; null when it lists no flag of a node. */
   readonly knownFlags: readonly string[] | null
 }
 

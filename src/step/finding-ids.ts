@@ -79,6 +79,7 @@ export const findingIds = [
   'da-slow',
   'da-start-stale',
   'da-submit-unclear',
+  'da-subscribed',
   'da-token-expired',
   'da-token-expires',
   'da-token-reads-only',

@@ -1,4 +1,5 @@
 import { duration } from '../../base/time-words.ts'
+import { addressFor, isPolled } from '../../evnode/config/da-polling.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
 import {
   daTarget,
@@ -10,7 +11,7 @@ import {
   wordsOf,
 } from '../../evnode/da.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
-import { knownVersion } from '../../evnode/version.ts'
+import { type Build, canPoll, knownVersion } from '../../evnode/version.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step/finding.ts'
 import type { Host } from '../../step/step.ts'
@@ -24,6 +25,7 @@ import {
   placeOf,
   tokenFindings,
 } from './outlook.ts'
+import { buildCannotPoll, loginRefused, takesLogin } from './polling.ts'
 import { type DaContext, ownRoute } from './route.ts'
 
 /** The answers of one host's DA node, and what is wrong with them. */
@@ -259,25 +261,49 @@ function slowness(all: readonly DaAnswers[]): Finding[] {
   ]
 }
 
-/** Inspects the route of each host: its own by the runbook, on top of `given`. A host that fails adds a finding. */
+/** What evha has found out about the routes of future members. */
+export interface Routes {
+  readonly all: readonly DaAccess[]
+  readonly findings: readonly Finding[]
+  /** The members that are to poll. */
+  readonly daPolls: readonly string[]
+}
+
+/**
+ * Inspects the route that each host will have with this build: its own by the runbook, on top of `given`. A host that
+ * fails adds a finding.
+ */
 export async function inspectRoutes(
   context: DaContext,
   hosts: readonly Host[],
   given: (host: Host) => Submitter | Promise<Submitter>,
+  build: Build | null,
   producer?: string,
-): Promise<{ readonly all: readonly DaAccess[]; readonly findings: readonly Finding[] }> {
+): Promise<Routes> {
   const failed: Finding[] = []
+  const isAble = build !== null && canPoll(build)
   const seen = await Promise.all(
     hosts.map((host) =>
       tried(failed, host, async () => {
         const route = { ...(await given(host)), ...(await ownRoute(context, host)) }
-        return route.daAddress === '' ? null : inspectAccess(context, host, route, inRunbook)
+        if (route.daAddress === '') return null
+        const polls = isAble && (await takesLogin(context, host, route))
+        const daAddress = addressFor(route.daAddress, polls === true)
+        const access = await inspectAccess(context, host, { ...route, daAddress }, inRunbook)
+        const refused = isAble && polls === false ? [loginRefused(host.spec.name, route)] : []
+        return { ...access, findings: [...access.findings, ...refused] }
       }),
     ),
   )
   const all = seen.filter((one) => one !== null)
   return {
     all,
-    findings: [...failed, ...all.flatMap(({ findings }) => findings), ...jointFindings(all, producer)],
+    findings: [
+      ...failed,
+      ...all.flatMap(({ findings }) => findings),
+      ...jointFindings(all, producer),
+      ...(build === null || isAble ? [] : [buildCannotPoll(everyNode)]),
+    ],
+    daPolls: all.flatMap(({ spec, route }) => (isPolled(route.daAddress) ? spec.name : [])),
   }
 }

@@ -1,33 +1,32 @@
-import type { Command } from '../../base/command.ts'
-import { inspectRoutes } from '../../chain/da/access.ts'
+import { inspectRoutes, type Routes } from '../../chain/da/access.ts'
 import { forcedFindings } from '../../chain/da/forced.ts'
+import { inheritedRoute } from '../../chain/da/polling.ts'
 import { inspectStalls } from '../../chain/da/stalls.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
+import type { Build } from '../../evnode/version.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
-import { withVariables } from '../../host/systemd/started-node.ts'
 import { type Finding, warns } from '../../step/finding.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { StepContext } from '../../step/step.ts'
 
 /** Whether the sequencer's blocks reach DA, and whether each future member could submit. */
 export async function daFindings(
   context: StepContext,
   live: SourceFiles,
   config: NodeConfig,
-): Promise<Finding[]> {
+  build: Build | null,
+): Promise<Omit<Routes, 'all'>> {
   const { source, nodes, runbook } = context
-  const on = (host: Host) => (command: Command) => runOk(context, host, command)
-  // A peer's own environment file may give it another route than the source's.
-  const routeOn = async (host: Host) =>
-    host === source
-      ? config
-      : effectiveConfig({ ...live, unit: await withVariables(on(host), live.unit, '', on(source)) })
-  const [routes, stalls] = await Promise.all([
-    inspectRoutes(context, nodes, routeOn, source.spec.name),
+  const [{ findings, daPolls }, stalls] = await Promise.all([
+    inspectRoutes(
+      context,
+      nodes,
+      (host) => inheritedRoute(context, host, source, live),
+      build,
+      source.spec.name,
+    ),
     stallFindings(context, config),
   ])
-  return [...routes.findings, ...stalls, ...forcedFindings(source.spec.name, config, runbook)]
+  return { findings: [...findings, ...stalls, ...forcedFindings(source.spec.name, config, runbook)], daPolls }
 }
 
 /** The members get these heights with the store. */

@@ -1,5 +1,6 @@
 import { reads, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
+import type { Build } from '../../evnode/version.ts'
 import { type Binary, readBinary } from '../../host/binary.ts'
 import { leftBehindWords } from '../../host/files/left-behind.ts'
 import { lockDir } from '../../host/files/tree.ts'
@@ -118,3 +119,5 @@ export function readSurvey(text: string): Survey {
     unmeasured,
   }
 }
+
+export const buildOf = ({ binaryVersion: version, knownFlags }: Survey): Build => ({ version, knownFlags })

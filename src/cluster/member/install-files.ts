@@ -1,13 +1,16 @@
 import { dirname } from 'node:path'
 import { Secret } from '../../base/secret.ts'
-import { ownDaSettings } from '../../chain/da/route.ts'
+import { inheritedRoute, shouldPoll } from '../../chain/da/polling.ts'
+import { ownDaSettings, ownRoute } from '../../chain/da/route.ts'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import { addressFor } from '../../evnode/config/da-polling.ts'
 import { type DaRoute, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { multiaddress, ownSettings, raftAddress } from '../../evnode/config/raft-changes.ts'
 import { fileNames, homeFiles } from '../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
+import { binaryOn } from '../../host/binary.ts'
 import { digests, makeDirs, readDigests } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { installNodeKey, readNodeKeyPublic } from '../../host/install-identity.ts'
@@ -114,7 +117,15 @@ export async function configFrom(context: Context, good: Host, member: Host, had
   })
   const listeners = movedListeners(files.configText, { source: good.spec.address, own: spec.address })
   // A DA node that the runbook gives to the good node is not this member's.
-  const kept = had === undefined || good.spec.da === undefined ? {} : routeSettings(had)
-  const da = { ...kept, ...(await ownDaSettings(context, member)) }
-  return mergeConfig(files.configText, { ...moved, ...listeners, ...own, ...da }).text
+  const kept = had === undefined || good.spec.da === undefined ? {} : had
+  const da = { ...routeSettings(kept), ...(await ownDaSettings(context, member)) }
+  const route = {
+    ...(await inheritedRoute(context, member, good, files)),
+    ...kept,
+    ...(await ownRoute(context, member)),
+  }
+  const polls = await shouldPoll(context, member, route, await binaryOn(context, good, good.spec.binary))
+  const daAddress = addressFor(route.daAddress, polls)
+  const polling = polls || daAddress !== route.daAddress ? { 'da.address': daAddress } : {}
+  return mergeConfig(files.configText, { ...moved, ...listeners, ...own, ...da, ...polling }).text
 }

@@ -3,13 +3,14 @@ import { installClient } from '../../evm/install/install.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { isContained } from '../../host/container/contained.ts'
+import { readSecretFile } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
 import { installBinary } from '../../host/install-identity.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
-import { unitPath } from '../../host/systemd/unit-files.ts'
+import { configPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { Host, StepContext } from '../../step/step.ts'
 import { fact } from '../../step/step.ts'
@@ -38,7 +39,9 @@ export async function installMember(context: Context, good: Host, host: Host): P
   await copyEnvironment(scene, unit)
   await copyPassphrase(scene)
   await installFiles(scene, good, host)
-  const text = asInstalled(memberUnit(good, unit, spec).text, spec, effectiveConfig(files))
+  // A dry run has installed no file.
+  const configText = context.dryRun ? '' : await runOk(context, host, readSecretFile(configPath(spec)))
+  const text = asInstalled(memberUnit(good, unit, spec, configText).text, spec, effectiveConfig(files))
   await installInOrder(context, host, [
     keeperFile(spec),
     { path: unitPath(spec), text, mode: unitMode(text), owner: '' },

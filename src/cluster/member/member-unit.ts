@@ -1,5 +1,6 @@
 import { daStartPlace } from '../../chain/da/start-height.ts'
-import type { NodeConfig } from '../../evnode/config/config.ts'
+import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
+import { isPolled } from '../../evnode/config/da-polling.ts'
 import { ownDaKeys } from '../../evnode/config/da-route.ts'
 import { withDaStart } from '../../evnode/unit/da-start.ts'
 import { withoutPermit } from '../../evnode/unit/permit.ts'
@@ -14,15 +15,18 @@ import {
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
 
-/** Another member's unit with this node's own values. */
-export function memberUnit(good: Host, unit: Unit, spec: NodeSpec): RaftUnit {
+/** Another member's unit with this node's own values. No flag overrides an address in `configText` that makes it poll DA. */
+export function memberUnit(good: Host, unit: Unit, spec: NodeSpec, configText = ''): RaftUnit {
+  const { daAddress } = readConfig(configText)
+  const polling = isPolled(daAddress) ? { 'da.address': daAddress } : {}
   const bare = parseUnit(withoutPermit(unit.text), unit.dropIns, unit.surroundings)
   const made = raftUnit(bare, {
     home: spec.home,
     binary: spec.binary,
     ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
     ...(spec.user === undefined ? {} : { user: spec.user }),
-    ownDa: ownDaKeys(spec),
+    settings: polling,
+    ownDa: [...ownDaKeys(spec), ...Object.keys(polling)],
     address: { source: good.spec.address, own: spec.address },
     ...(spec.execution === undefined ? {} : { execution: spec.execution }),
   })

@@ -58,7 +58,7 @@ export async function restoreConfig(
     ? null
     : await configFrom(context, good, member, own)
   await installInOrder(context, member, [keeperFile(spec)])
-  const unit = `${asInstalled(memberUnit(member, files.unit, spec).text, spec, own)}\n${dropInFor(spec, 'raft').text}`
+  const unit = `${asInstalled(memberUnit(member, files.unit, spec, config ?? files.configText).text, spec, own)}\n${dropInFor(spec, 'raft').text}`
   await replaceFiles(context, member, files, { config, unit, keptAt })
 }
 

@@ -107,6 +107,11 @@ function alike(old: unknown, wanted: ConfigValue): ConfigValue | readonly string
 function shown(key: string, value: unknown): string {
   if (key === 'da.auth_token' && value !== undefined && value !== '') return '[redacted]'
   if (value === undefined) return '(absent)'
+  // A hosted DA node has its key in the path, or as a password.
+  if (key === 'da.address' && value !== '')
+    return String(value)
+      .replace(/(\/\/)(?!poll@)[^/?#]*@/, '$1[redacted]@')
+      .replace(/(\/\/[^/?#]*[/?]).+/, '$1[redacted]')
   return typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
 }
 

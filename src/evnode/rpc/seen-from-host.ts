@@ -136,7 +136,7 @@ function p2pOf({ config }: HostView, ports: HostPorts): string {
 /** Replaces the name of a Compose service in an address by its port on the host. */
 function onHost(written: string, flag: string, { container, others }: HostView, ports: HostPorts): string {
   const [, scheme = '', name = '', port = '', rest = ''] =
-    /^(\w+:\/\/)([^/:@]+):(\d+)(.*)$/s.exec(written) ?? []
+    /^(\w+:\/\/(?:[^/@]*@)?)([^/:@]+):(\d+)(.*)$/s.exec(written) ?? []
   const other = others.find(({ names }) =>
     Object.keys(container.names).some((network) => names[network]?.includes(name)),
   )

@@ -11,6 +11,8 @@ export interface BootstrapFacts {
       readonly rttMaxMs: number | null
       /** What an answer of the slowest DA node takes; absent in older journals. */
       readonly daAnswerMs?: number
+      /** The members that are to poll DA; absent in older journals. */
+      readonly daPolls?: readonly string[]
       /** No host has a passphrase file, so evha makes one. */
       readonly makesPassphrase: boolean
     }

@@ -12,6 +12,7 @@ import { linkFindings } from '../../check/preflight/links.ts'
 import { sameHost } from '../../check/preflight/resource-findings.ts'
 import { largestRoundTrip } from '../../check/preflight/round-trips.ts'
 import { versionFindings } from '../../check/preflight/source-findings.ts'
+import { buildOf } from '../../check/preflight/survey.ts'
 import { timingFindings } from '../../check/preflight/timing-findings.ts'
 import { defaultDaTimeoutMs } from '../../evnode/config/config.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
@@ -61,7 +62,12 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
   const here = seen.find(({ host }) => host === source)
   const [links, ofDa, rttMaxMs, execution] = await Promise.all([
     tried(findings, source, () => linkFindings(context, ({ spec }) => p2pPortOf(spec))),
-    inspectRoutes(context, nodes, () => routeOfNew(runbook)),
+    inspectRoutes(
+      context,
+      nodes,
+      () => routeOfNew(runbook),
+      here?.survey.binarySha256 ? buildOf(here.survey) : null,
+    ),
     largestRoundTrip(context),
     inspectClients(context, findings),
   ])
@@ -97,6 +103,7 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
             binarySha256: here.survey.binarySha256,
             rttMaxMs,
             daAnswerMs: slowestMs(ofDa.all),
+            daPolls: ofDa.daPolls,
             ...(execution === null ? {} : { execution }),
             ...kmsFact(newChain.kms),
             makesPassphrase: seen.every(({ survey }) => !survey.passphraseThere),

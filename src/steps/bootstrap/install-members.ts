@@ -5,6 +5,7 @@ import { p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { withDryRunKeys } from '../../cluster/member/dry-run-keys.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
+import { polledAddress } from '../../evnode/config/da-polling.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { plainSettings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
@@ -80,7 +81,7 @@ async function plan(context: Context): Promise<Plan | null> {
   const peerIds = peerIdsOf(keys)
   const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
   const members = allMembers(runbook, peerIds, p2pPortOf)
-  const { blockTimeMs, execution } = fact(context, 'check')
+  const { blockTimeMs, execution, daPolls = [] } = fact(context, 'check')
   const ownDa = await onEach(nodes, (host) => ownDaSettings(context, host))
   const filesOf = (spec: NodeSpec): InstalledFile[] => {
     const user = serviceUser(context, spec)
@@ -107,6 +108,7 @@ async function plan(context: Context): Promise<Plan | null> {
         otherPeers: context.runbook.p2p.fullNodes,
       }),
       ...ownDa[spec.name],
+      ...(daPolls.includes(spec.name) ? { 'da.address': polledAddress(spec.da?.address ?? daAddress) } : {}),
     }
     const unit = raftUnit(parseUnit(singleUnit(place, user)), { home: spec.home, settings: changes })
     return [

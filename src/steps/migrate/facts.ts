@@ -27,8 +27,8 @@ export type MigrationSteps = StepsOf<MigrationFacts>
 
 /** The results of every step. Plain JSON without secrets, because it goes into the journal. */
 export interface MigrationFacts {
-  /** `pace` is absent in older journals. */
-  check: SeenSingle & { readonly pace?: PredictedPace }
+  /** `daPolls`: the members that are to poll DA. It and `pace` are absent in older journals. */
+  check: SeenSingle & { readonly pace?: PredictedPace; readonly daPolls?: readonly string[] }
   preparePeers: {
     readonly peerIds: Readonly<Record<string, string>>
     readonly configSha256: Readonly<Record<string, string>>

@@ -1,10 +1,11 @@
 import { dirname } from 'node:path'
+import { inheritedRoute } from '../../chain/da/polling.ts'
 import { ownDaSettings } from '../../chain/da/route.ts'
 import { keeperFile } from '../../chain/da/start-height.ts'
 import { dropInFor } from '../../cluster/member/install-base.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
-import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
-import { ownDaKeys } from '../../evnode/config/da-route.ts'
+import { type ConfigChanges, defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import { addressFor } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
@@ -21,7 +22,7 @@ import { readSourceFiles, type SourceFiles, sha256 } from '../../host/source-fil
 import { configPath, genesisPath, signerPath, staged, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach } from '../../step/run-command.ts'
-import { fact } from '../../step/step.ts'
+import { fact, type Host } from '../../step/step.ts'
 import type { MigrationContext } from './facts.ts'
 
 export interface FilePlan {
@@ -76,7 +77,10 @@ export async function planFiles(
   )
   const files: Record<string, InstalledFile[]> = {}
   const diff: Record<string, readonly string[]> = {}
-  const ownDa = await onEach(context.nodes, (host) => ownDaSettings(context, host))
+  const ownDa = await onEach(context.nodes, async (host) => ({
+    ...(await ownDaSettings(context, host)),
+    ...(await pollSettings(context, host, live)),
+  }))
   for (const { spec } of context.nodes) {
     const isSource = spec.name === source.spec.name
     const address = { source: source.spec.address, own: spec.address }
@@ -101,7 +105,7 @@ export async function planFiles(
       address,
       ...(spec.execution === undefined ? {} : { execution: spec.execution }),
       settings: wanted,
-      ownDa: ownDaKeys(spec),
+      ownDa: Object.keys(ownDa[spec.name] ?? {}),
     })
     const all = { ...unit.moved, ...movedListeners(live.configText, address), ...wanted }
     const changed = Object.entries(all).filter(([key]) => !unit.stays.includes(key))
@@ -114,6 +118,19 @@ export async function planFiles(
     files[spec.name] = filesFor(context, spec, isSource, merged.text, asInstalled(text, spec, config), live)
   }
   return { unit: live.unit, files, diff, timing: timing.because, peerIds }
+}
+
+/** The member's DA address, where polling changes it. A run of an older release keeps the files that it has prepared. */
+async function pollSettings(
+  context: MigrationContext,
+  host: Host,
+  live: SourceFiles,
+): Promise<ConfigChanges> {
+  const { daPolls } = fact(context, 'check')
+  if (daPolls === undefined) return {}
+  const { daAddress } = await inheritedRoute(context, host, context.source, live)
+  const address = addressFor(daAddress, daPolls.includes(host.spec.name))
+  return address === daAddress ? {} : { 'da.address': address }
 }
 
 function filesFor(

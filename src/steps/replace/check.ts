@@ -8,6 +8,7 @@ import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { listKeys } from '../../evnode/config/raft-changes.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { binaryOn } from '../../host/binary.ts'
 import { dataBytesOf } from '../../host/data-bytes.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
@@ -52,7 +53,9 @@ export const check: Step<'check', ReplaceFacts> = {
     }
     const coming = nodes.filter(({ spec }) => change.comes.includes(spec.name))
     const [da, links, ...findings] = await Promise.all([
-      inspectRoutes(context, nodes, (host) => effectiveConfig(files[host.spec.name] ?? own)),
+      binaryOn(context, source, source.spec.binary).then((build) =>
+        inspectRoutes(context, nodes, (host) => effectiveConfig(files[host.spec.name] ?? own), build),
+      ),
       linkFindings(context, ({ spec }) => p2pPortOf(spec)),
       newClientFindings(context, coming, found),
       ...coming.map((host) => inspectNew(context, host, found)),

@@ -43,7 +43,7 @@ async function findings(addresses: readonly string[], faults: Partial<DaClient> 
   }
   const route = (host: Host) =>
     readConfig(yaml, { 'da.address': addresses[hosts.indexOf(host)] ?? addresses[0] ?? '' })
-  return (await inspectRoutes(context as DaContext, hosts, route)).findings
+  return (await inspectRoutes(context as DaContext, hosts, route, null)).findings
 }
 
 const own = ['http://127.0.0.1:26658']

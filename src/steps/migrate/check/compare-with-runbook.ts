@@ -9,6 +9,7 @@ import {
 import { liveFindings } from '../../../check/preflight/live-findings.ts'
 import { dialled, largestOf, roundTrips } from '../../../check/preflight/round-trips.ts'
 import type { Serving } from '../../../check/preflight/starters/who-serves.ts'
+import { buildOf } from '../../../check/preflight/survey.ts'
 import { timingFindings } from '../../../check/preflight/timing-findings.ts'
 import { executionFact } from '../../../evm/execution.ts'
 import { nodeCommand } from '../../../evnode/unit/unit.ts'
@@ -57,7 +58,9 @@ async function inspectAll(
     live === null ? null : tried(findings, source, () => liveFindings(context, live, config, onSource)),
     live === null || config === null ? [] : unitFindings(context, findings, seen, live.unit),
     live === null || config === null ? [] : userFindings(context, live, config),
-    live === null || config === null ? [] : daFindings(context, live, config),
+    live === null || config === null
+      ? null
+      : daFindings(context, live, config, onSource && buildOf(onSource.survey)),
   ])
   const rttMaxMs = largestOf(links)
   const pace = config === null ? null : await predictPace(context, config.blockTimeMs, links)
@@ -65,7 +68,7 @@ async function inspectAll(
     ...(pace === null ? [] : paceFindings(context.runbook, pace)),
     ...(chain?.findings ?? []),
     ...connections,
-    ...da,
+    ...(da?.findings ?? []),
     ...timingFindings(context.runbook, source.spec.name, rttMaxMs),
     ...unitNeeds,
     ...seenFindings(context, hosts, live?.unit ?? null, apart),
@@ -82,6 +85,7 @@ async function inspectAll(
           ...(source.spec.signerFile === undefined ? {} : { signerFile: source.spec.signerFile }),
           user: source.spec.user ?? live.unitState.user,
           rttMaxMs,
+          daPolls: da?.daPolls ?? [],
           ...(pace === null ? {} : { pace }),
           ...executionFact(nodeCommand(live.unit)),
         }

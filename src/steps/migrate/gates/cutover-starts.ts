@@ -1,11 +1,12 @@
 import { blocked } from '../../../base/errors.ts'
+import { inheritedRoute, shouldPoll } from '../../../chain/da/polling.ts'
 import { memberFindings } from '../../../check/preflight/as-member/surroundings.ts'
 import { inspectEnvironment } from '../../../check/preflight/environment-files.ts'
 import { linkFindings } from '../../../check/preflight/links.ts'
 import { sourceFindings } from '../../../check/preflight/source-findings.ts'
 import type { NextFiles } from '../../../check/preflight/starts/needs.ts'
 import { proveStarts } from '../../../check/preflight/starts/prove.ts'
-import { readSurvey, surveyHost } from '../../../check/preflight/survey.ts'
+import { buildOf, readSurvey, surveyHost } from '../../../check/preflight/survey.ts'
 import { tryKept } from '../../../cluster/member/trial/smoke.ts'
 import { proveWayBack } from '../../../cluster/single/container.ts'
 import { executionFact } from '../../../evm/execution.ts'
@@ -14,8 +15,9 @@ import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { namespaceHexOf } from '../../../evnode/da-namespace.ts'
 import { nodeCommand } from '../../../evnode/unit/node-command.ts'
 import { unitProblems } from '../../../evnode/unit/problems.ts'
+import type { Build } from '../../../evnode/version.ts'
 import { readSecretFile } from '../../../host/files/files.ts'
-import { readSourceFiles } from '../../../host/source-files.ts'
+import { readSourceFiles, type SourceFiles } from '../../../host/source-files.ts'
 import { configPath, keptFiles, staged, unitPath } from '../../../host/systemd/unit-files.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
 import { refuseBlocked } from '../../../step/finding.ts'
@@ -44,10 +46,14 @@ export async function proveCutover(
       ? {}
       : { goalTriedMs: Date.parse(smoked.at) }),
     prepare: async (changes) => {
-      const check = await checkAgain(given)
+      const { check: again, polls } = await checkAgain(given)
+      const check = { ...again, ...polls }
       context = { ...given, facts: { ...facts, check } }
       if (changes.length > 0) await shareAgain(context, changes)
-      const prepared = await prepareAgain(given)
+      const prepared = await prepareAgain({
+        ...given,
+        facts: { ...facts, check: { ...fact(given, 'check'), ...polls } },
+      })
       return {
         next: { [source.spec.name]: asMember(context) },
         prepared: [...prepared, ...rehearsalWarning(given, check)],
@@ -69,7 +75,9 @@ function asMember(context: MigrationContext): NextFiles {
 }
 
 /** The facts of the sequencer's present files. Throws when a cluster cannot be made from them. */
-async function checkAgain(context: MigrationContext): Promise<MigrationFacts['check']> {
+async function checkAgain(
+  context: MigrationContext,
+): Promise<{ check: MigrationFacts['check']; polls: Polls }> {
   const { source } = context
   const { spec } = source
   const first = fact(context, 'check')
@@ -113,7 +121,20 @@ async function checkAgain(context: MigrationContext): Promise<MigrationFacts['ch
       `${spec.name}: its DA namespace, its kind of key or its user has changed, and the copies on the peers depend on them`,
       'undo that change. To keep it, type `evha abort`, restart the sequencer, and begin again',
     )
-  return check
+  return { check, polls: await pollsAgain(context, live, buildOf(survey)) }
+}
+
+type Polls = Pick<MigrationFacts['check'], 'daPolls'>
+
+/** The sequencer may have got another build or another DA node since the run began. */
+async function pollsAgain(context: MigrationContext, live: SourceFiles, build: Build): Promise<Polls> {
+  const { daPolls } = fact(context, 'check')
+  if (daPolls === undefined) return {}
+  const polls = await onEach(context.nodes, async (host) => {
+    const route = await inheritedRoute(context, host, context.source, live)
+    return shouldPoll(context, host, route, build, daPolls.includes(host.spec.name))
+  })
+  return { daPolls: context.nodes.map(({ spec }) => spec.name).filter((name) => polls[name]) }
 }
 
 function rehearsalWarning({ runbook, facts }: MigrationContext, now: MigrationFacts['check']): string[] {

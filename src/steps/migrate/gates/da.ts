@@ -2,11 +2,12 @@ import { blocked } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../../chain/da/access.ts'
 import { ownRoute } from '../../../chain/da/route.ts'
+import { polledAddress } from '../../../evnode/config/da-polling.ts'
 import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
 import { configOn } from '../../../host/systemd/started-node.ts'
 import { configPath, staged } from '../../../host/systemd/unit-files.ts'
 import { onEach } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** DA before the cutover. */
@@ -33,7 +34,10 @@ export async function inspectDa(context: MigrationContext, roundMs: number): Pro
       ...(await configOn(context, host)),
       ...(host === source ? await ownRoute(context, host) : {}),
     }
-    return inspectAccess(context, host, route, change)
+    // The source still has the single sequencer's files.
+    const polls = host === source && fact(context, 'check').daPolls?.includes(host.spec.name) === true
+    const daAddress = polls ? polledAddress(route.daAddress) : route.daAddress
+    return inspectAccess(context, host, { ...route, daAddress }, change)
   }
   const all = Object.values(await onEach(nodes, inspect))
   const blocker = all.flatMap(({ findings }) => findings).find(({ level }) => level === 'blocks')

@@ -2,6 +2,7 @@ import { Secret } from '../../../base/secret.ts'
 import { readFutureNode } from '../../../check/preflight/starts/needs.ts'
 import { proveStarts } from '../../../check/preflight/starts/prove.ts'
 import { isIn, probeMembers } from '../../../cluster/members.ts'
+import { polledAddress } from '../../../evnode/config/da-polling.ts'
 import { configValues, withValuesOf } from '../../../evnode/config/text.ts'
 import { flagOverrides, nodeCommand } from '../../../evnode/unit/node-command.ts'
 import { digests, readDigests, readSecretFile } from '../../../host/files/files.ts'
@@ -90,8 +91,11 @@ async function carryEdits(context: MigrationContext): Promise<string[]> {
   const single = await readFutureNode(context, source, next)
   const [old, flags] = [configValues(single.configText), flagOverrides(nodeCommand(single.unit))]
   const present = await runOk(context, source, readSecretFile(configPath(spec)))
+  // The address with which a member polls DA is evha's change, and no edit of the operator.
+  const isEdit = (key: string, value: string) =>
+    value !== old.get(key) && (key !== 'da.address' || value !== polledAddress(old.get(key) ?? ''))
   const keys = [...configValues(present)].flatMap(([key, value]) =>
-    mayCarry.test(key) && old.get(key) !== value && !(key in flags) ? key : [],
+    mayCarry.test(key) && isEdit(key, value) && !(key in flags) ? key : [],
   )
   const text = new Secret(withValuesOf(single.configText, present, keys))
   if (keys.length > 0)

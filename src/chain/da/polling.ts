@@ -1,0 +1,79 @@
+// Whether a member can poll DA: its build must be able to, and its DA node must accept the requests.
+import type { Command } from '../../base/command.ts'
+import { isPolled, plainAddress, polledAddress, pollUser } from '../../evnode/config/da-polling.ts'
+import type { DaRoute } from '../../evnode/config/da-route.ts'
+import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
+import { type Build, canPoll, knownVersion, pollsSince } from '../../evnode/version.ts'
+import { withVariables } from '../../host/systemd/started-node.ts'
+import { type Finding, warns } from '../../step/finding.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { placeOf } from './outlook.ts'
+import { type DaContext, daBy, ownRoute } from './route.ts'
+
+/** A DA node that is down must not hold up a restart for the node's whole minute. */
+const answerMaxMs = 15_000
+
+/**
+ * Whether DA answers a node that has a user name in its address; null when DA does not answer at all. A node without a
+ * token sends that name as Basic auth, which an endpoint may refuse.
+ */
+export async function takesLogin(context: DaContext, host: Host, route: DaRoute): Promise<boolean | null> {
+  const [polled, plain] = [polledAddress(route.daAddress), plainAddress(route.daAddress)]
+  if (!isPolled(polled)) return null
+  // The requests are then the same as the node's requests without evha's name.
+  if (isPolled(plain) || route.daAuthToken !== undefined) return true
+  const daTimeoutMs = Math.min(route.daTimeoutMs, answerMaxMs)
+  const ask = async (daAddress: string) =>
+    (await daBy(context, host, { ...route, daAddress, daTimeoutMs }).tip()).kind
+  const withLogin = await ask(polled)
+  if (withLogin === 'ok') return true
+  return withLogin !== 'timeout' && (await ask(plain)) === 'ok' ? false : null
+}
+
+/** Whether a member with this build and route is to poll. While its DA node is silent, it goes on as `present` says. */
+export const shouldPoll = async (
+  context: DaContext,
+  host: Host,
+  route: DaRoute,
+  build: Build,
+  present = isPolled(route.daAddress),
+): Promise<boolean> => canPoll(build) && ((await takesLogin(context, host, route)) ?? present)
+
+/** The route that a future member gets from the sequencer, from the runbook, and from its own environment files. */
+export async function inheritedRoute(
+  context: CommonContext,
+  host: Host,
+  source: Host,
+  live: StartedNode,
+): Promise<ReturnType<typeof effectiveConfig>> {
+  const on = (one: Host) => (command: Command) => runOk(context, one, command)
+  const unit = host === source ? live.unit : await withVariables(on(host), live.unit, '', on(source))
+  return { ...effectiveConfig({ ...live, unit }), ...(await ownRoute(context, host)) }
+}
+
+export const subscribes = (name: string, because: string, cure: string, seen: string): Finding =>
+  warns(
+    'da-subscribed',
+    name,
+    `it does not poll DA, because ${because}`,
+    'a follower that subscribes to DA loses blocks that arrive in two parts; finality then stalls on it until its guard restarts it',
+    cure,
+    seen,
+  )
+
+export const buildCannotPoll = (name: string, cure = `get ev-node ${knownVersion} or later`): Finding =>
+  subscribes(
+    name,
+    `its build is not known to be ev-node ${pollsSince} or later`,
+    cure,
+    'its `version` and `start --help`',
+  )
+
+export const loginRefused = (name: string, route: Pick<DaRoute, 'daAddress'>): Finding =>
+  subscribes(
+    name,
+    `DA on ${placeOf(route)} refuses the user name that would make it poll`,
+    'give the member a token of that DA node, with `da.tokenFile` in the runbook; or let that endpoint ignore Basic auth, or refuse WebSockets',
+    `header.LocalHead, called from that host with and without ${pollUser} in the address`,
+  )
