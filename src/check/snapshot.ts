@@ -1,6 +1,7 @@
 // What evha has measured on a cluster at one time. It is plain data, so the rules can be tested on a recorded one.
 
 import type { DaAnswers } from '../chain/da/answers.ts'
+import type { DaFollowing } from '../chain/da/polling.ts'
 import type { Late } from '../chain/da/stalls.ts'
 import type { ConfigDamage } from '../cluster/member/own-config.ts'
 import type { Reason } from '../cluster/members.ts'
@@ -150,6 +151,9 @@ export interface MemberSettings {
   readonly provedBuilds: readonly string[]
   /** Its unit keeps a DA start height. */
   readonly hasKeeper: boolean
+  readonly following: DaFollowing
+  /** A flag sets its DA address in a file that evha does not edit. */
+  readonly isDaAddressFixed: boolean
   readonly isContained: boolean
   /** The public key in its key file, base64; '' without a key file. */
   readonly publicKey: string

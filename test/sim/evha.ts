@@ -330,8 +330,10 @@ export class Evha implements Watcher {
           peerAddresses: () => asked(() => []),
         }
       },
-      da: ({ spec }, { timeoutMs }) => {
+      da: ({ spec }, { timeoutMs, address, authToken }) => {
         const asked = async <T>(value: () => T) => {
+          if (sim.daRefusesLogin && address.includes('@') && authToken === undefined)
+            return { kind: 'refused' as const, status: 401, message: '' }
           if (sim.daIsSilent) {
             await wait(timeoutMs)
             return { kind: 'timeout' as const, afterMs: timeoutMs }

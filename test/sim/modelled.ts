@@ -5,6 +5,7 @@ import { findUnmounted } from '../../src/check/preflight/mounts.ts'
 import { findStarters } from '../../src/check/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/check/preflight/survey.ts'
 import { findSharers } from '../../src/cluster/member/version/shared-files.ts'
+import { askedFlags, neededFlags } from '../../src/evnode/version.ts'
 import { inspectBinary } from '../../src/host/binary.ts'
 import { inspectSize } from '../../src/host/data-bytes.ts'
 import { listPermitUsers } from '../../src/host/fence/own-paths.ts'
@@ -89,9 +90,16 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
 }
 
 /** $1 binary. */
+/** A binary with the text `v1.1.3` lacks the flags of later releases. */
+const about = (binary: string) => [
+  'version testapp simulated ',
+  'help there',
+  ...(binary.includes('v1.1.3') ? neededFlags : askedFlags).map((flag) => `flag ${flag}`),
+]
+
 const binaryThere: Model = ({ files }, [binary = '']) => {
   const text = files.read(binary)
-  return ok(text === null ? '' : `binary ${sha256(text)}\nversion testapp simulated \n`)
+  return ok(text === null ? '' : `binary ${sha256(text)}\n${about(text).join('\n')}\n`)
 }
 
 const comesBack: Model = () => ok('Restart=always\nUnitFileState=enabled\nrules=3\n')
@@ -134,7 +142,7 @@ const survey: Model = (
     'tar gnu',
     'systemd 252',
     `binary ${sum(binary)}`,
-    ...(files.exists(binary) ? ['version testapp simulated '] : []),
+    ...(files.exists(binary) ? about(files.read(binary) ?? '') : []),
     ...(files.exists(unit) ? ['unit there'] : []),
     `genesis ${sum(genesis)}`,
     `signer ${sum(signer)}`,

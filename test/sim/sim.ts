@@ -66,6 +66,8 @@ export class Sim {
   lastState = ''
   /** DA accepts every question and answers none. */
   daIsSilent = false
+  /** DA answers Basic auth with 401. */
+  daRefusesLogin = false
   /** Hosts that the operator's workstation cannot reach. */
   unreached: ReadonlySet<SimHost> = new Set()
   /** Processes of the node without a unit. */

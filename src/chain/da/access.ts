@@ -98,7 +98,8 @@ const unfollowed = ({ spec, route }: DaAnswers): Finding =>
 
 type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
 
-function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change): Finding {
+function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
+  const { spec, route, token } = answers
   const place = placeOf(route)
   const { host, port } = daTarget(route.daAddress)
   const found = (what: string, cure: string) =>
@@ -109,6 +110,11 @@ function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change
       cannotSubmit,
       cure,
       `header.LocalHead, called from that host: ${wordsOf(head)}`,
+    )
+  if (answers.takesLogin === false)
+    return found(
+      `DA on ${place} refuses the user name in its address`,
+      'evha restart RUNBOOK; it takes the name out of the address',
     )
   if (isDenied(head))
     return found(

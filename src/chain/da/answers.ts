@@ -34,6 +34,8 @@ export interface DaAnswers {
   readonly ownAccount: Answer<string>
   /** Asked only of a DA without accounts, which is ev-node's local DA. */
   readonly endsSubscriptions?: boolean | null
+  /** Whether it answers a node that has a user name in its address. Asked only on a cluster. */
+  readonly takesLogin?: boolean | null
   /** By account; '' is the DA node's own. */
   readonly funds: readonly { readonly account: string; readonly balance: Answer<number> }[]
   /** null when the chain's pace is unknown, or another account pays. */

@@ -1,10 +1,12 @@
 // Whether a member can poll DA: its build must be able to, and its DA node must accept the requests.
-import type { Command } from '../../base/command.ts'
+import { type Command, reads, script } from '../../base/command.ts'
 import { isPolled, plainAddress, polledAddress, pollUser } from '../../evnode/config/da-polling.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
+import { unitForDaAddress } from '../../evnode/unit/da-address.ts'
 import { type Build, canPoll, knownVersion, pollsSince } from '../../evnode/version.ts'
-import { withVariables } from '../../host/systemd/started-node.ts'
+import { type NodeFiles, withVariables } from '../../host/systemd/started-node.ts'
+import { unitPath } from '../../host/systemd/unit-files.ts'
 import { type Finding, warns } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
@@ -50,6 +52,42 @@ export async function inheritedRoute(
   const on = (one: Host) => (command: Command) => runOk(context, one, command)
   const unit = host === source ? live.unit : await withVariables(on(host), live.unit, '', on(source))
   return { ...effectiveConfig({ ...live, unit }), ...(await ownRoute(context, host)) }
+}
+
+/** The member's unit for this address; null when a flag overrides the address in a file that evha does not edit. */
+export function unitTaking(
+  { spec }: Host,
+  { unit, unitText, unitState }: NodeFiles,
+  address: string,
+): string | null {
+  const text = unitForDaAddress(unit, unitText, address)
+  return text === unitText || unitState.fragmentPath === unitPath(spec) ? text : null
+}
+
+/** How a process follows DA, by its own log; null when the log no longer has its start, or is too quiet. */
+export type DaFollowing = 'polls' | 'subscribes' | null
+
+/** A member follows only at the beginning of a process, because it exits when it loses the lead. */
+const startLines = 2_000
+const [fallsBack, subscribed] = ['falling back to DA polling', 'starting follow loop']
+
+export async function followingOf(
+  context: CommonContext,
+  host: Host,
+  invocation: string,
+): Promise<DaFollowing> {
+  if (invocation === '') return null
+  const read = script(
+    '. journal.sh\njournal --no-pager --quiet -o cat "_SYSTEMD_INVOCATION_ID=$1" | head -n "$2" | grep -e "$3" -e "$4" || :',
+    invocation,
+    String(startLines),
+    fallsBack,
+    subscribed,
+  )
+  // The node's line has the address, and that may have a key.
+  const said = await runOk(context, host, reads('read how the node follows DA', read, { sensitive: true }))
+  if (said.includes(subscribed)) return 'subscribes'
+  return said.includes(fallsBack) ? 'polls' : null
 }
 
 export const subscribes = (name: string, because: string, cure: string, seen: string): Finding =>

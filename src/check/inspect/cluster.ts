@@ -1,5 +1,6 @@
 import { askDa } from '../../chain/da/answers.ts'
 import { forcedDowntimes } from '../../chain/da/forced.ts'
+import { takesLogin } from '../../chain/da/polling.ts'
 import { isIn } from '../../cluster/members.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { tryGuardOnDa } from '../../host/guard/guard-status.ts'
@@ -61,7 +62,14 @@ export async function inspectCluster(
   })
   const configOf = (host: Host) => known(of(settings, host)).config
   const asking = onReached((host) =>
-    measure('its DA node cannot be queried', () => askDa(context, host, configOf(host))),
+    measure('its DA node cannot be queried', async () => {
+      const route = configOf(host)
+      const [answers, takes] = await Promise.all([
+        askDa(context, host, route),
+        takesLogin(context, host, route),
+      ])
+      return { ...answers, takesLogin: takes }
+    }),
   )
   const daMembers = asking.then((answers) =>
     voting.flatMap((host) => {

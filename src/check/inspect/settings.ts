@@ -1,6 +1,8 @@
 import { reads, script } from '../../base/command.ts'
+import { followingOf, unitTaking } from '../../chain/da/polling.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
+import { polledAddress } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { hasKeeper } from '../../evnode/unit/da-start.ts'
@@ -46,20 +48,32 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const { execution } = executionFact(nodeCommand(files.unit))
   const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
   const isContained = holdsContainer(files.unit)
-  const [binary, resources, upkeep, damage, publicKey, drift, isStopped, guard, provedBuilds, ...exposed] =
-    await Promise.all([
-      runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
-      runOk(context, host, surveyResources(spec, user)),
-      runOk(context, host, inspectUpkeep(spec)),
-      configDamageOf(context, host, files),
-      runOk(context, host, readPublicKey(signerFile(files))),
-      guardDrift(context, host),
-      isGuardStopped(context, host),
-      guardStatusOn(context, host),
-      provedOn(context, host),
-      isContained ? containerFindings(context, host, secrets) : [],
-      openUnitFindings(context, host),
-    ])
+  const [
+    binary,
+    resources,
+    upkeep,
+    damage,
+    publicKey,
+    drift,
+    isStopped,
+    guard,
+    provedBuilds,
+    following,
+    ...exposed
+  ] = await Promise.all([
+    runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
+    runOk(context, host, surveyResources(spec, user)),
+    runOk(context, host, inspectUpkeep(spec)),
+    configDamageOf(context, host, files),
+    runOk(context, host, readPublicKey(signerFile(files))),
+    guardDrift(context, host),
+    isGuardStopped(context, host),
+    guardStatusOn(context, host),
+    provedOn(context, host),
+    followingOf(context, host, files.unitState.invocation),
+    isContained ? containerFindings(context, host, secrets) : [],
+    openUnitFindings(context, host),
+  ])
   return {
     spec,
     config,
@@ -73,6 +87,8 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guard,
     provedBuilds,
     hasKeeper: hasKeeper(files.unitText),
+    following,
+    isDaAddressFixed: unitTaking(host, files, polledAddress(config.daAddress)) === null,
     isContained,
     exposed: exposed.flat(),
     publicKey,

@@ -1,5 +1,7 @@
 import { duration } from '../../base/time-words.ts'
+import { buildCannotPoll, loginRefused, subscribes } from '../../chain/da/polling.ts'
 import type { RaftConfig } from '../../evnode/config/config.ts'
+import { isPolled, pollUser } from '../../evnode/config/da-polling.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
 import {
   distantNodes,
@@ -9,7 +11,7 @@ import {
   skewMaxMs,
   timingFor,
 } from '../../evnode/config/timing.ts'
-import { knownFaults } from '../../evnode/version.ts'
+import { canPoll, knownFaults, knownVersion } from '../../evnode/version.ts'
 import { provedDir } from '../../host/guard/proved-builds.ts'
 import { blocks, everyNode, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
@@ -42,6 +44,13 @@ export const settingsRules: readonly Rule[] = [
       ...onceForAll(members, (one) => unprovedBuild(one, members)),
     ]
   }),
+  ofCluster('whether the members poll DA', 'onlyWarns', (snapshot) =>
+    onceForAll(membersWithRaft(snapshot), (one) => {
+      const node = snapshot.nodes.find(({ spec }) => spec.name === one.spec.name)
+      // A DA node that cannot be asked has its own finding.
+      return notPolling(one, (node && ifKnown(node.da))?.takesLogin ?? null)
+    }),
+  ),
   ofCluster("Raft's timeouts", 'onlyWarns', (snapshot) =>
     onceForAll(membersWithRaft(snapshot), (one) =>
       shortTimeouts(one, known(snapshot.roundTrips), snapshot.isAutoTiming),
@@ -117,6 +126,31 @@ function oldRelease({ spec, binary }: MemberSettings): Finding[] {
       `its \`version\`: ${binary.version.slice(0, 80)}`,
     ),
   ]
+}
+
+function notPolling(member: MemberSettings, takesLogin: boolean | null): Finding[] {
+  const { spec, config, binary, following, isDaAddressFixed } = member
+  const found = (because: string, cure: string, seen: string) => [subscribes(spec.name, because, cure, seen)]
+  const upgrade = `\`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`
+  if (!canPoll(binary)) return [buildCannotPoll(spec.name, upgrade)]
+  if (isPolled(config.daAddress))
+    return following === 'subscribes'
+      ? found(
+          'its process has subscribed in spite of the user name in its DA address',
+          `if you have changed the address since its start: evha restart RUNBOOK; if not, this build ignores the name, and you can go back by ${upgrade}`,
+          'the log of its process has `starting follow loop`',
+        )
+      : []
+  // An endpoint that refuses WebSockets makes a node poll too.
+  if (takesLogin === false) return following === 'polls' ? [] : [loginRefused(spec.name, config)]
+  if (takesLogin === null) return []
+  return found(
+    'its DA address has no user name',
+    isDaAddressFixed
+      ? `in the flag that \`systemctl cat ${spec.unit}\` shows, write the address as http://${pollUser}HOST:PORT, then: systemctl daemon-reload; the member polls from its next start`
+      : 'evha restart RUNBOOK',
+    'da.address in its evnode.yaml and its unit',
+  )
 }
 
 function unprovedBuild(

@@ -46,7 +46,8 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
     const successor = askedOf(context).leader
     const da = await daEvidence(context, { members: context.nodes, leader })
     // A failed trial must not take a new setting back, nor hold up the restart of one member.
-    const isPlain = Object.keys(askedOf(context)).length === 0 && !fact(context, 'layNew').isNew
+    const { isNew, isOnlyPolling = false } = fact(context, 'layNew')
+    const isPlain = Object.keys(askedOf(context)).length === 0 && (!isNew || isOnlyPolling)
     const provesBuild = isPlain && (await unprovedAmong(context, context.nodes)).length > 0
     const gate: RestartFacts['weighRestart'] = {
       daAnswerMs: da.answerMs,

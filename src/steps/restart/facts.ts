@@ -52,6 +52,10 @@ export interface RestartFacts {
     readonly diff: Readonly<Record<string, readonly string[]>>
     /** The nodes whose unit sets one of those settings by a flag. */
     readonly units?: readonly string[]
+    /** Whether each node is to poll DA; absent in older journals. */
+    readonly daPolls?: Readonly<Record<string, boolean>>
+    /** The new files differ only in whether the nodes poll DA. */
+    readonly isOnlyPolling?: true
   }
   /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a trial of the present build. Both are absent in older journals. */
   weighRestart: GateEvidence & { readonly daAnswerMs?: number; readonly provesBuild?: true }

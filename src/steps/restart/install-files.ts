@@ -1,5 +1,6 @@
 import { Secret } from '../../base/secret.ts'
-import { ownDaSettings } from '../../chain/da/route.ts'
+import { shouldPoll, unitTaking } from '../../chain/da/polling.ts'
+import { type DaContext, ownRoute } from '../../chain/da/route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { pointless } from '../../cluster/found.ts'
 import {
@@ -13,9 +14,14 @@ import { beside, forgetOld } from '../../cluster/member/version/swap.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
+import { addressFor, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
+import { routeSettings } from '../../evnode/config/da-route.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { changedTogether } from '../../evnode/config/may-differ.ts'
 import { replaceFlag } from '../../evnode/unit/edit-flags.ts'
 import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
+import type { Build } from '../../evnode/version.ts'
+import { binaryOn } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { remove } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
@@ -72,32 +78,35 @@ export const installFiles: Step<'layNew', RestartFacts> = {
         ? ["write the runbook's DA settings into a copy of evnode.yaml, where a node has different ones"]
         : []),
       ...((binary ?? image ?? config ?? passphraseFile ?? client) === undefined && !hasOwnDa
-        ? ['no new files: the nodes are only restarted']
+        ? ['no new files, unless a node needs another DA address to poll DA']
         : []),
     ]
   },
   apply: async (context) => {
     const { binary, image, config, passphraseFile, client } = askedOf(context)
     const isAsked = (binary ?? image ?? config ?? passphraseFile ?? client) !== undefined
-    const da = await onEach(askedNodes(context), (host) => changedDa(context, host))
+    const hosts = askedNodes(context)
+    const builds = isAsked ? await installBuilds(context) : {}
+    const daPolls = await onEach(hosts, (host) => willPoll(context, host, builds[host.spec.name]))
+    const da = await onEach(hosts, (host) => changedDa(context, host, daPolls[host.spec.name]))
     if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
-    const content = binary === undefined ? null : await readAskedBinary(context, binary)
-    const contained = await takersOfImage(context)
+    const isOnlyPolling =
+      !isAsked && Object.values(await onEach(hosts, (host) => changedDa(context, host))).every(isEmpty)
     const units: string[] = []
-    const diff = await onEach(askedNodes(context), async (host) => {
-      await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
-      if (content !== null && !contained.includes(host)) await installBinary(context, host, content)
+    const diff = await onEach(hosts, async (host) => {
+      if (!isAsked) await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
       const settings = { ...config, ...da[host.spec.name] }
       if (isEmpty(settings)) return []
       const { lines, hasUnit } = await installConfig(context, host, settings)
       if (hasUnit) units.push(host.spec.name)
       return lines
     })
-    if (image !== undefined) await installImages(context, contained, image)
     if (passphraseFile !== undefined) await installPassphrase(context, passphraseFile)
     return {
       isNew: true,
       diff,
+      daPolls,
+      ...(isOnlyPolling ? { isOnlyPolling } : {}),
       ...(units.length === 0 ? {} : { units }),
       ...(await installMemberClients(context)),
     }
@@ -115,7 +124,10 @@ export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<s
   onEach(askedNodes(context), async (host) => {
     if (!fact(context, 'layNew').isNew) return {}
     const { spec } = host
-    const settings = { ...askedOf(context).config, ...(await changedDa(context, host)) }
+    const settings = {
+      ...askedOf(context).config,
+      ...(await changedDa(context, host, fact(context, 'layNew').daPolls?.[spec.name])),
+    }
     await runOk(context, host, remove('remove the staged evnode.yaml', [newConfig(spec).next]))
     if (!isEmpty(settings)) await installConfig(context, host, settings)
     // A client's files are no start files of the node.
@@ -127,18 +139,51 @@ export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<s
 
 const isEmpty = (settings: ConfigChanges) => Object.keys(settings).length === 0
 
-/** The runbook's way to DA for a node, where the node has another one: so a restart also changes a token. */
-async function changedDa(context: CommonContext, host: Host): Promise<ConfigChanges> {
-  if (host.spec.da === undefined) return {}
-  const [settings, { configText }] = await Promise.all([
-    ownDaSettings(context, host),
+/** Installs the new binary or image, and returns it by node. It comes first, because the DA address must fit the build. */
+async function installBuilds(context: StepContext<RestartFacts>): Promise<Record<string, Build | null>> {
+  const { binary, image } = askedOf(context)
+  const content = binary === undefined ? null : await readAskedBinary(context, binary)
+  const contained = await takersOfImage(context)
+  const binaries = await onEach(askedNodes(context), async (host) => {
+    await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
+    return content === null || contained.includes(host) ? null : installBinary(context, host, content)
+  })
+  return { ...binaries, ...(image === undefined ? {} : await installImages(context, contained, image)) }
+}
+
+/** Whether a node is to poll DA after its restart. Without a new build it keeps the present one. */
+async function willPoll(context: DaContext, host: Host, build?: Build | null): Promise<boolean> {
+  const [files, own] = await Promise.all([readNodeFiles(context, host), ownRoute(context, host)])
+  const present = effectiveConfig(files)
+  const polls = isPolled(present.daAddress)
+  // A flag that evha cannot change must not hold up a restart; `check` names it.
+  if (!polls && unitTaking(host, files, polledAddress(present.daAddress)) === null) return false
+  const route = { ...present, ...own }
+  const isSameNode = polledAddress(route.daAddress) === present.daAddress
+  return shouldPoll(
+    context,
+    host,
+    route,
+    build ?? (await binaryOn(context, host, host.spec.binary)),
+    isSameNode,
+  )
+}
+
+/**
+ * The runbook's way to DA for a node, where the node has another one: so a restart also changes a token. Without `polls`
+ * the node follows DA as it does now.
+ */
+async function changedDa(context: CommonContext, host: Host, polls?: boolean): Promise<ConfigChanges> {
+  const [{ daAddress: own, ...route }, files] = await Promise.all([
+    ownRoute(context, host),
     readNodeFiles(context, host),
   ])
-  return Object.fromEntries(
-    Object.entries(settings).filter(
-      ([key, value]) => mergeConfig(configText, { [key]: value }).diff.length > 0,
-    ),
+  const present = effectiveConfig(files).daAddress
+  const address = addressFor(own ?? present, polls ?? isPolled(present))
+  const others = Object.entries(routeSettings(route)).filter(
+    ([key, value]) => mergeConfig(files.configText, { [key]: value }).diff.length > 0,
   )
+  return { ...Object.fromEntries(others), ...(address === present ? {} : { 'da.address': address }) }
 }
 
 /** A tag may name another content on each host. */
@@ -146,13 +191,13 @@ async function installImages(
   context: StepContext<RestartFacts>,
   hosts: readonly Host[],
   image: string,
-): Promise<void> {
+): Promise<Record<string, Build>> {
   const images = await onEach(hosts, async (host) => {
     const installed = await installImage(context, host, image)
     refuseUnfit(context, host, installed, 'image')
     return installed
   })
-  if (context.dryRun) return
+  if (context.dryRun) return {}
   const all = Object.entries(images)
   if (new Set(all.map(([, { sha256 }]) => sha256)).size > 1)
     throw pointless(
@@ -161,6 +206,7 @@ async function installImages(
     )
   if (all.every(([, { isRunning }]) => isRunning))
     context.tell(`every member in a container already runs ${image}`)
+  return images
 }
 
 /** The hosts that get the image. None of them gets the binary, because the launcher has its place there. */
@@ -208,29 +254,40 @@ async function installConfig(
   return {
     lines: [
       ...diff,
-      ...moved.map((key) => `${key} is ${config[key]}; evha removes its flag from ${host.spec.unit}`),
+      ...moved.map((key) =>
+        key === 'da.address'
+          ? `evha changes ${host.spec.unit}, whose flag would override ${key}`
+          : `${key} is ${config[key]}; evha removes its flag from ${host.spec.unit}`,
+      ),
     ],
     hasUnit: moved.length > 0,
   }
 }
 
-/** Pace and pruning are often flags, which would override evnode.yaml. Installs the unit without them, and returns their keys. */
+/**
+ * Pace, pruning and the DA address are often flags, which would override evnode.yaml. Installs the unit without them, and
+ * returns their keys.
+ */
 async function moveFlags(
   context: CommonContext,
   host: Host,
-  { unitText, unitState }: NodeFiles,
+  files: NodeFiles,
   config: ConfigChanges,
 ): Promise<string[]> {
+  const { unitText, unitState } = files
   const without = (text: string, key: string) => replaceFlag(text, `(?:evnode|rollkit).${key}`, '')
   const keys = Object.keys(config).filter(
     (key) => (changedTogether.includes(key) || key.startsWith('pruning.')) && without(unitText, key) !== null,
   )
-  if (keys.length === 0 || unitState.fragmentPath !== unitPath(host.spec)) return []
+  const address = config['da.address']
+  const forDa = (typeof address === 'string' ? unitTaking(host, files, address) : null) ?? unitText
+  const moved = forDa === unitText ? keys : [...keys, 'da.address']
+  if (moved.length === 0 || unitState.fragmentPath !== unitPath(host.spec)) return []
   const unit = beside(unitPath(host.spec))
-  const text = new Secret(keys.reduce((edited, key) => without(edited, key) ?? edited, unitText))
+  const text = new Secret(keys.reduce((edited, key) => without(edited, key) ?? edited, forDa))
   await runOk(context, host, forgetOld([unit]))
   await installInOrder(context, host, [{ path: unit.next, text, mode: 0o600, owner: '' }])
-  return keys
+  return moved
 }
 
 /** Refuses timeouts that the Raft library would refuse at the start (node.md: Raft timeouts). */

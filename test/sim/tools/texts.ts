@@ -4,9 +4,10 @@ import { type Call, complain, split, type Tools } from './call.ts'
 
 function grep(call: Call, args: readonly string[]): number {
   const { options, names } = split(args)
-  const [pattern = '', ...files] = names
+  const patterns = names.splice(0, Math.max(1, options.filter((option) => option === '-e').length))
+  const files = names
   const special = options.some((option) => option.includes('F')) ? /[.*+?^${}()|[\]\\]/g : /[|+?(){}]/g
-  const regex = new RegExp(pattern.replace(special, '\\$&'), 'm')
+  const regex = new RegExp(patterns.map((one) => one.replace(special, '\\$&')).join('|'), 'm')
   const texts = files.length === 0 ? [call.io.stdin.text] : files.map((file) => call.ground.readText(file))
   if (texts.some((text) => text === null)) return 2
   const lines = texts
@@ -72,6 +73,11 @@ export const textTools: Tools = {
   },
   head: (call, args) => {
     const [option, bytes = '0', file] = args
+    if (option === '-n' && args.length === 2) {
+      const lines = call.io.stdin.text.split(/(?<=\n)/)
+      call.io.out.write(lines.slice(0, Number(args[1])).join(''))
+      return 0
+    }
     if (option !== '-c') throw new Error(`nobody has modelled head ${args.join(' ')}`)
     const text = Buffer.from(file === undefined ? call.io.stdin.text : (call.host.files.read(file) ?? ''))
     call.io.out.write(text.subarray(0, Number(bytes)).toString())
@@ -109,8 +115,9 @@ export const textTools: Tools = {
     if (args.at(-1) === '/proc/self/mountinfo') return 0
     throw new Error(`nobody has modelled awk ${args.join(' ')}`)
   },
-  base64: (call) => {
-    call.io.out.write(Buffer.from(call.io.stdin.text).toString('base64'))
+  base64: (call, args) => {
+    const file = args.includes('--') ? call.host.files.read(args.at(-1) ?? '') : null
+    call.io.out.write(Buffer.from(file ?? call.io.stdin.text).toString('base64'))
     call.io.stdin.text = ''
     return 0
   },

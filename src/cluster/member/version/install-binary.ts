@@ -27,11 +27,18 @@ export async function readAskedBinary(
   throw pointless(`${path} has changed since you typed the command`, again('the right file'))
 }
 
-export async function installBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
+/** Returns the new build; null in a dry run. */
+export async function installBinary(
+  context: CommonContext,
+  host: Host,
+  content: Buffer,
+): Promise<Binary | null> {
   const { next } = newBinary(host.spec)
   await installInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
-  if (context.dryRun) return
-  refuseUnfit(context, host, await binaryOn(context, host, next), 'binary')
+  if (context.dryRun) return null
+  const build = await binaryOn(context, host, next)
+  refuseUnfit(context, host, build, 'binary')
+  return build
 }
 
 export function refuseUnfit(

@@ -1,0 +1,158 @@
+// Every member polls DA, wherever its address came from, unless that would cut it off from DA.
+import { expect } from 'vitest'
+import { readConfig } from '../../../src/evnode/config/config.ts'
+import { confirm, type Day, toTheEnd, unit } from './day.ts'
+import { day } from './days.ts'
+
+const names = ['node-1', 'node-2', 'node-3']
+const [plain, polled] = ['http://127.0.0.1:7980', 'http://poll@127.0.0.1:7980']
+const config = '/var/lib/ev-node/config/evnode.yaml'
+const unitFile = `/etc/systemd/system/${unit}`
+const restart = `restart RUNBOOK ${confirm('restart')}`
+
+const read = (today: Day, name: string, path: string) => today.host(name).files.read(path) ?? ''
+const addresses = (today: Day) => names.map((name) => readConfig(read(today, name, config)).daAddress)
+const subscribing = async (today: Day) =>
+  (await today.check(0)).findings.filter(({ id }) => id === 'da-subscribed')
+
+async function edit(
+  today: Day,
+  name: string,
+  path: string,
+  from: string | RegExp,
+  to: string,
+): Promise<void> {
+  today.host(name).files.write(
+    path,
+    read(today, name, path).replace(from, () => to),
+  )
+  await today.does(name, 'systemctl daemon-reload')
+}
+
+async function withFlag(today: Day, name: string, variables: string, words: string): Promise<void> {
+  today.host(name).files.write('/etc/node.env', variables)
+  await edit(today, name, unitFile, /^ExecStart=/m, 'EnvironmentFile=/etc/node.env\nExecStart=')
+  await edit(today, name, unitFile, ' start ', ` start ${words} `)
+}
+
+/** As an earlier release has left it. */
+async function oldCluster(today: Day): Promise<void> {
+  await today.migrated()
+  for (const name of names) await edit(today, name, config, polled, plain)
+}
+
+day(
+  'the members of a migration poll, and a rollback gives the address back beside an edit',
+  async (today) => {
+    await today.migrated('at the finish gate')
+    expect(addresses(today)).toEqual([polled, polled, polled])
+    await edit(
+      today,
+      'node-1',
+      config,
+      'block_time: 1s',
+      'block_time: 1s\n  max_pending_headers_and_data: 900',
+    )
+    await today.type(`rollback ${confirm('rollback')}`)
+    expect(await today.nextBlock()).toBe('node-1 alone')
+    expect(readConfig(read(today, 'node-1', config))).toMatchObject({ daAddress: plain, maxPending: 900 })
+  },
+)
+
+day('the members of a new chain poll', { isBare: true }, async (today) => {
+  await today.ends(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
+  expect(addresses(today)).toEqual([polled, polled, polled])
+})
+
+day(
+  "each member polls the address of its own variable, and that address's key is not shown",
+  async (today) => {
+    await withFlag(today, 'node-1', 'URL=wss://da.example/k3y\n', '--evnode.da.address=${URL}')
+    await today.does('node-1', `systemctl restart ${unit}`)
+    await today.nextBlock()
+    today.host('node-2').files.write('/etc/node.env', 'URL=ws://10.0.0.9:26658\n')
+    today.set('nodes.2.da', { address: 'https://me:pw@other.example' })
+    const { said } = await today.ends(0, `migrate RUNBOOK ${toTheEnd} -v`)
+    expect(addresses(today)).toEqual([
+      'https://poll@da.example/k3y',
+      'http://poll@10.0.0.9:26658',
+      'https://me:pw@other.example',
+    ])
+    expect(`${said} ${(await today.ends(0, 'report --json')).said}`).not.toMatch(/k3y|me:pw/)
+    expect(await subscribing(today)).toEqual([])
+  },
+)
+
+day('a DA node that refuses the user name keeps its address, until the member has a token', async (today) => {
+  today.sim.daRefusesLogin = true
+  const refused = [{ level: 'warns', what: expect.stringContaining('refuses the user name') }]
+  expect((await subscribing(today)).slice(0, 1)).toMatchObject(refused)
+  await today.migrated()
+  expect(await subscribing(today)).toMatchObject(refused)
+  await today.ends(0, restart)
+  expect(addresses(today)).toEqual([plain, plain, plain])
+  for (const name of names) today.host(name).files.write('/etc/da-token', 'a-token\n')
+  today.set('node.da', { tokenFile: '/etc/da-token' })
+  await today.ends(0, restart)
+  expect(addresses(today)).toEqual([polled, polled, polled])
+})
+
+day('a DA node that begins to refuse the user name: the printed restart takes it out', async (today) => {
+  await today.migrated()
+  today.sim.daRefusesLogin = true
+  expect((await today.check(3)).blockers[0]).toMatchObject({
+    id: 'da-unreachable',
+    cure: expect.stringMatching(/^evha restart /),
+  })
+  await today.ends(0, restart)
+  expect(addresses(today)).toEqual([plain, plain, plain])
+})
+
+day('a build that cannot poll keeps its address, and loses the user name', async (today) => {
+  await today.migrated()
+  const { files, spec } = today.host('node-2')
+  files.write(spec.binary, `${files.read(spec.binary)} v1.1.3`)
+  expect(await subscribing(today)).toMatchObject([
+    { host: 'node-2', what: expect.stringContaining('v1.1.4') },
+  ])
+  await today.ends(0, restart)
+  expect(addresses(today)).toEqual([polled, plain, polled])
+})
+
+day('the printed restart makes an older cluster poll, also against flags', async (today) => {
+  await oldCluster(today)
+  await withFlag(today, 'node-2', `URL=${plain}\n`, '--evnode.da.address ${URL}')
+  await withFlag(today, 'node-3', `FLAGS=--evnode.log.level=info --rollkit.da.address=${plain}\n`, '$FLAGS')
+  expect(await subscribing(today)).toMatchObject([
+    { host: 'every node', cure: expect.stringMatching(/^evha restart /) },
+  ])
+  expect(await today.run(0, restart)).toMatchObject({ cure: { state: 'cured' } })
+  expect(addresses(today)).toEqual([polled, polled, polled])
+  expect(read(today, 'node-2', unitFile)).not.toContain('da.address')
+  expect(read(today, 'node-3', unitFile)).toContain(`--evnode.da.address=${polled}`)
+  expect(await subscribing(today)).toEqual([])
+})
+
+day('a silent DA node changes no address', async (today) => {
+  await today.migrated()
+  await edit(today, 'node-2', config, polled, plain)
+  today.sim.daIsSilent = true
+  await today.type(restart)
+  expect(addresses(today)).toEqual([polled, plain, polled])
+})
+
+day('a repaired member of an older cluster polls', async (today) => {
+  await oldCluster(today)
+  await today.does('node-3', `systemctl stop ${unit}; rm ${config}`)
+  await today.ends(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+  expect(addresses(today)).toEqual([plain, plain, polled])
+})
+
+day('a process that subscribes in spite of its address is named', async (today) => {
+  await today.migrated()
+  expect(await subscribing(today)).toEqual([])
+  today.host('node-3').log(today.invocationOn('node-3'), '{"level":"info","message":"starting follow loop"}')
+  expect(await subscribing(today)).toMatchObject([
+    { host: 'node-3', what: expect.stringContaining('has subscribed in spite of') },
+  ])
+})
