@@ -4,9 +4,10 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { request } from 'node:http'
 import { json } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { haproxy } from '../proxy-files.ts'
-import { type Answer, call, cluster, hashOf, send, soon, times, who } from './members.ts'
+import { type Answer, call, cluster, early, hashOf, send, soon, times, who } from './members.ts'
 
 const finalBlock = call('eth_getBlockByNumber', 'finalized', false)
 const chainOf = (length: number) => times(length, (k) => `0xa${k}`)
@@ -47,18 +48,20 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   })
 
   test('a client that lacks the included block is not asked for it', async () => {
-    const { a, b, result } = await cluster()
-    // Reads would go to the follower that lags.
+    const { a, b, c, result, hold } = await cluster()
+    // In its first four seconds the proxy lets no client lag at all.
+    await sleep(4_200)
     a.included = 2
     for (const one of [a, b]) one.blocks.push('0xa2')
-    const answers: unknown[] = []
-    await expect
-      .poll(async () => {
-        answers.push(...(await Promise.all(times(6, () => result(finalBlock)))))
-        return answers.at(-1)
-      }, soon)
-      .toMatchObject({ hash: '0xa2' })
-    expect(answers).not.toContain(null)
+    // A read would show the block, so the proxy's next questions tell that it knows both heights.
+    const asked = () => [a.includedAsked, a.bodies.length, b.bodies.length]
+    const before = asked()
+    await expect.poll(() => asked().every((now, k) => now > (before[k] ?? 0) + 1), soon).toBe(true)
+    await Promise.all([hold(a), hold(b)])
+    const answer = result(finalBlock)
+    expect(await early(answer)).toBe('waits')
+    c.blocks.push('0xa2')
+    expect(await answer).toMatchObject({ hash: '0xa2' })
   })
 
   test('a tag in the place of a block is replaced, however it is written; elsewhere it is data or an error', async () => {

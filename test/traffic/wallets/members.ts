@@ -39,6 +39,7 @@ export class Member {
   stored = 1
   /** The node's included height; null before the first. */
   included: number | null = null
+  includedAsked = 0
   /** More requests at once get status 429. */
   limit = 500
   socketsMax = 500
@@ -106,6 +107,7 @@ export class Member {
   }
 
   #metadata(body: string, response: ServerResponse): void {
+    this.includedAsked++
     if (this.included === null || JSON.parse(body).key !== 'd')
       return void response.writeHead(404).end('{"code":"not_found"}')
     const value = Buffer.alloc(8)
