@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { startFindings } from '../../src/evm/client-start.ts'
 import { warns } from '../../src/step/finding.ts'
 import { plain } from '../../src/ui/style.ts'
 import { checkText } from '../../src/ui/text/check.ts'
@@ -106,4 +107,17 @@ test('a finding of several hosts stands once, and no word of its cure is broken'
     true,
   )
   expect(text.match(/^a, b, c$|no NTP|drift|.{81}/gm)).toEqual(['a, b, c', 'no NTP'])
+})
+
+test.each([
+  ['only notes name', true],
+  ['a warning names too', false],
+])("a terminal shows once the restart for a client's missing flags, which %s", (_, goesBack) => {
+  const start = { keepsHead: false, goesBack, hearsAtOnce: false }
+  const findings = startFindings({ 'node-1': start })
+  const report = { version: 1 as const, chain: 'c', ok: true, isCluster: false, facts: [], findings }
+  const text = checkText(report, Number.POSITIVE_INFINITY, undefined, true)
+  expect(text.match(/^ +fix .*/gm)).toEqual([
+    expect.stringMatching(/evha restart RUNBOOK .*sync-state-idle .*persistence-threshold=0/),
+  ])
 })

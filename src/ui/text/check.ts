@@ -20,7 +20,7 @@ const mainFacts = [
 
 /**
  * The result of `check`: the facts, then the findings by their hosts, the worst first. `isBrief`: only a blocker has its
- * evidence and its reason.
+ * evidence and its reason, and a note has its fix only for the sake of a command.
  */
 export function checkText(
   report: CheckReport,
@@ -39,13 +39,24 @@ export function checkText(
     lines.push(palette.strong(printable(hosts)))
     for (const finding of findings) {
       const isCause = report.cause !== undefined && wordsOf(finding) === wordsOf(report.cause)
-      lines.push(...findingLines(finding, isCause ? follow : [], { width, palette, isBrief }))
+      const hasFix = !isBrief || finding.level !== 'notes' || showsCommand(finding, own)
+      const shown = hasFix ? finding : { ...finding, cure: '' }
+      lines.push(...findingLines(shown, isCause ? follow : [], { width, palette, isBrief }))
     }
     if (!isBrief) lines.push('')
   }
   if (isBrief && own.length > 0) lines.push(palette.dim('(-v shows all facts, evidence and reasons)'))
   lines.push(...wrap(verdict(report, palette), width), ...causeLines(report, width, palette))
   return `${lines.join('\n')}\n`
+}
+
+const commandIn = ({ cure }: Finding) => /\bevha (restart|repair|replace|check \S+ --fix).*/.exec(cure)?.[0]
+
+/** Its fix has a command that changes something. Several findings may share that, and the worst of them shows it. */
+function showsCommand(finding: Finding, all: readonly Finding[]): boolean {
+  const command = commandIn(finding)
+  const first = all.toSorted(worstFirst).find((one) => commandIn(one) === command)
+  return command !== undefined && first !== undefined && wordsOf(first) === wordsOf(finding)
 }
 
 /** While the chain is down these only follow from its cause. */
@@ -83,7 +94,7 @@ function findingLines(
       line.replace(`[${id}]`, (found) => palette.dim(found)),
     ),
     ...(isBrief && level !== 'blocks' ? [] : [...row('seen', evidence), ...row('why', why)]),
-    ...(isBrief && level === 'notes' ? [] : row('fix', cure)),
+    ...row('fix', cure),
     ...byHosts(follow).flatMap(([hosts, all]) =>
       all.flatMap((one) => row('so', `${hosts}: ${one.what} [${one.id}]`)),
     ),
