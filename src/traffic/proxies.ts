@@ -1,9 +1,11 @@
 import type { Command } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
+import { fileExists } from '../host/files/swap.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import { runCommand, stuck, whyIn } from '../step/run-command.ts'
+import { orNull, runCommand, stuck, whyIn } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { type ProxyStatus, readProxyStatus } from './proxy-socket.ts'
+import { proxyPlace } from './route-units.ts'
 
 export type ProxyCommand = (spec: NodeSpec, chain: string) => Command
 
@@ -39,18 +41,24 @@ const inDryRun: ProxyStatus = {
   counters: { since: 0, held: 0, longest: 0, refused: 0 },
 }
 
-/** The same for all proxies at once. With `without`, a proxy that fails is reported there and left out. */
+/** The same for all proxies at once. With `without`, a proxy that fails is left out, and reported there if it is installed. */
 export async function tellProxies(
   context: NodesContext,
   command: ProxyCommand,
   without?: (why: string) => void,
 ): Promise<ProxyStatus[]> {
   const told = proxiesOf(context).map((proxy) =>
-    tellProxy(context, proxy, command).catch((thrown: unknown) => {
+    tellProxy(context, proxy, command).catch(async (thrown: unknown) => {
       if (without === undefined || !(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-      without(thrown.message)
+      if (thrown.kind !== 'failed' || (await isInstalled(context, proxy))) without(thrown.message)
       return []
     }),
   )
   return (await Promise.all(told)).flat()
 }
+
+/** A new member gets its proxy late in a run, and no user sends there before. True when the host does not say. */
+const isInstalled = async (context: NodesContext, proxy: Host) =>
+  (await orNull(context, () =>
+    fileExists(context, proxy, proxyPlace(proxy.spec, context.runbook.chain).config),
+  )) ?? true

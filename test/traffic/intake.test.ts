@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
 import type { NodesContext } from '../../src/step/step.ts'
-import { holdAndSeal, type Pace, withoutIntake } from '../../src/traffic/intake.ts'
+import { holdAndSeal, type Pace, withoutIntake, withWalletsAway } from '../../src/traffic/intake.ts'
 import { holdVariable, single } from '../../src/traffic/proxy-config.ts'
+import { proxyPlace } from '../../src/traffic/route-units.ts'
+import { shimmedHost } from '../evm/shimmed-host.ts'
 import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 
@@ -45,4 +47,27 @@ test("wallets are held at the single sequencer's client before that stops, and r
   const held = await withoutIntake(context, { ...stopping, daPause: { atMs: 0 } }, async () => lastOrder())
   expect(held).toContain(`${holdVariable(host.spec.name)} date(0,ms)`)
   expect(lastOrder()).toContain(`${holdVariable(host.spec.name)} int(0)`)
+})
+
+test('a proxy that does not answer may lose transactions, but not one that is still to be installed', async () => {
+  const { dir, host, put } = shimmedHost()
+  const told: string[] = []
+  let nowMs = 0
+  const context = {
+    runbook: { chain: 'c', nodes: [], traffic: { route: { proxies: [host.spec.name], forWallets: true } } },
+    nodes: [host],
+    others: [],
+    rpc: () => ({ raftNode: async () => ({ kind: 'ok', value: { isLeader: false } }) }),
+    signal: new AbortController().signal,
+    tell: (text: string) => told.push(text),
+    now: () => nowMs,
+    sleep: async (ms: number) => {
+      nowMs += ms
+    },
+  } as unknown as NodesContext
+  await withWalletsAway(context, host, async () => {})
+  expect(told).toEqual([])
+  put({ [proxyPlace(host.spec, 'c').config.slice(dir.length)]: '' })
+  await withWalletsAway(context, host, async () => {})
+  expect(told[0]).toMatch(/its proxy does not take a command.*may be lost/s)
 })
