@@ -120,7 +120,7 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       async (hosts) => {
         const running = (format: string) =>
           `docker inspect --format '${format}' $(docker ps -q -f 'name=ev-node-client|ev-reth.1')`
-        await onAll(hosts, `docker tag $(${running('{{.Image}}')}) example/ev-reth:v2`)
+        await did(hosts, 'node-2', `docker tag $(${running('{{.Image}}')}) example/ev-reth:v2`)
         const spec = `${hosts.stateDir}/spec.json`
         writeFileSync(
           spec,

@@ -9,11 +9,12 @@ import { flattened, type Settings } from '../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { objectOr } from '../../evnode/json.ts'
 import { withClientFlags, withService } from '../../evnode/unit/edit-flags.ts'
+import { shareImage } from '../../host/container/image.ts'
 import { readSecretFile } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { restartUnit } from '../../host/systemd/systemd.ts'
 import { runCommand, runExact, runOk, whyIn } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import type { CommonContext, Host, StepContext } from '../../step/step.ts'
 import { clientUnit, commandFile, pathOnHost } from '../client-service.ts'
 import { writtenSpec } from '../compare-clients.ts'
 import { stopSeconds } from '../install/client-unit.ts'
@@ -55,7 +56,7 @@ const refusal = ({ spec }: Host, what: string, cure: string) =>
   })
 
 export async function installNewClient(
-  context: CommonContext,
+  context: StepContext,
   host: Host,
   client: ExecutionClient,
   change: ClientChange,
@@ -98,7 +99,8 @@ export async function installNewClient(
     ...spec,
     ...(binary === undefined ? [] : [{ path: program, text: binary }]),
   ]
-  if (image !== undefined)
+  if (image !== undefined) {
+    await shareImage(context, host, image)
     await runOk(
       context,
       host,
@@ -108,6 +110,7 @@ export async function installNewClient(
         { timeoutMs: 1_800_000 },
       ),
     )
+  }
   await installBeside(context, host, files)
   if (binary !== undefined) await tryProgram(context, host, `${program}.evha-new`)
   return {

@@ -1,5 +1,5 @@
 import { changes, reads, script } from '../../base/command.ts'
-import { runCommand, runOk, stuck } from '../../step/run-command.ts'
+import { orNull, runCommand, runOk, stuck, succeeds } from '../../step/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../step/step.ts'
 import { pinImage } from './hold.ts'
 
@@ -49,4 +49,24 @@ export async function bringImage(
   const [end] = relayed.to
   if (end?.kind !== 'finished' || end.exitCode !== 0)
     throw stuck(`${to.spec.name}: the image ${image} did not arrive whole`)
+}
+
+/** Copies an image from another node to a host that lacks it and cannot pull it. Does nothing when no node has it. */
+export async function shareImage(context: StepContext, to: Host, image: string): Promise<void> {
+  const digests = ['docker', 'image', 'inspect', '--format', '{{len .RepoDigests}}', image] as const
+  const digestsOn = (host: Host) =>
+    orNull(context, () => runOk(context, host, reads('look for the image', digests)))
+  // `docker save` drops a name with a digest.
+  if (image.includes('@') || (await digestsOn(to)) !== null) return
+  for (const from of context.nodes.filter((host) => host !== to)) {
+    const count = await digestsOn(from)
+    if (count === null) continue
+    // An image that was built or loaded there is asked of no registry, where a stranger may own that name.
+    const pull = changes(`get ${image}`, ['docker', 'pull', '--quiet', image], { timeoutMs: copyTimeoutMs })
+    if (count.trim() !== '0' && (await succeeds(context, to, pull))) return
+    return bringImage(context, from, to, {
+      image,
+      content: (await runOk(context, from, contentOf(image))).trim(),
+    })
+  }
 }

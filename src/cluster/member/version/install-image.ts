@@ -3,6 +3,7 @@ import { blocked } from '../../../base/errors.ts'
 import { Secret } from '../../../base/secret.ts'
 import { type Binary, readBinary } from '../../../host/binary.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
+import { shareImage } from '../../../host/container/image.ts'
 import { containerFiles, memberContainer } from '../../../host/container/launcher.ts'
 import { readSecretFile } from '../../../host/files/files.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
@@ -10,7 +11,7 @@ import { fileExists } from '../../../host/files/swap.ts'
 import { labelledLines } from '../../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { runOk, stuck } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
 import { newCompose } from './swap.ts'
 
 /** For an image of some GB over a slow link. */
@@ -26,7 +27,7 @@ export interface NewImage extends Binary {
 }
 
 /** Installs a compose file with another image beside the member's, once the host has the image and its program runs. */
-export async function installImage(context: CommonContext, host: Host, image: string): Promise<NewImage> {
+export async function installImage(context: StepContext, host: Host, image: string): Promise<NewImage> {
   const { spec } = host
   const { compose, wanted } = containerFiles(containerDir(spec))
   if (!(await fileExists(context, host, compose)))
@@ -34,6 +35,7 @@ export async function installImage(context: CommonContext, host: Host, image: st
       `${spec.name}: its node does not run in a container under a unit of evha`,
       'give it a new build with --binary; keep --image beside it for the nodes in containers',
     )
+  await shareImage(context, host, image)
   const answer = await runOk(context, host, tryImage(host, image))
   const value = labelledLines(answer)
   const pinned = value('pinned') || image
