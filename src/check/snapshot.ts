@@ -77,6 +77,8 @@ export interface LogSummary {
   readonly crashes: number
   /** How long ago it lost the lead without a stop or a hand-over, for each such time. */
   readonly leadLostAgoMs: readonly number[]
+  /** When its guard ended it, as epoch ms, for each such time. */
+  readonly endedByGuardAtMs?: readonly number[]
 }
 
 /** The standing, and the members' blocks compared. A gate judges this much. */

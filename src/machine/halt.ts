@@ -99,10 +99,10 @@ const states = table('halt', {
     runs('clearUp', [toIf('byOperator', '#aborted'), toIf('wentBack', '#putBack'), to('#done')], stays),
   ),
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'the restart is complete, and every node is healthy',
+    says: 'the restart is complete, and every restarted node came back',
     name: 'restarted',
     went: 'well',
-    tells: 'The restart of {chain} is complete, and every node is healthy.',
+    tells: 'The restart of {chain} is complete, and every restarted node came back.',
   }),
   putBack: ends('returned', 'cluster', 'reversible', {
     says: 'the restart has failed, and evha has started the members again',

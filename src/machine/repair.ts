@@ -123,7 +123,7 @@ const states = table('repair', {
     says: 'the node is healthy again, and so are all others',
     name: 'repaired',
     went: 'well',
-    tells: 'The node is back in the cluster of {chain}: it is healthy and has every block.',
+    tells: 'The node came back into the cluster of {chain}, with every block.',
   }),
   aborted: aborted('oneOut', {
     says: 'cancelled: if the node was out of the cluster, it stays out until you repair it',

@@ -107,10 +107,10 @@ const states = table('restart', {
     runs('clearUp', [toIf('wasPutBack', '#putBack'), toIf('byOperator', '#aborted'), to('#done')], stays),
   ),
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'the restart is complete, and every node is healthy',
+    says: 'the restart is complete, and every restarted node came back',
     name: 'restarted',
     went: 'well',
-    tells: 'The restart of {chain} is complete, and every node is healthy.',
+    tells: 'The restart of {chain} is complete, and every restarted node came back.',
   }),
   putBack: ends('returned', 'cluster', 'reversible', {
     says: 'one node did not come back with the new files and has the old ones again; the cluster runs',

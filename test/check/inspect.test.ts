@@ -170,3 +170,20 @@ test('a changed host key is no lost host: its finding has the cure of the login'
     { level: 'blocks', what: 'not checked: its key has CHANGED', cure: 'ssh-keygen -R a' },
   ])
 })
+
+test.each([
+  [
+    'has just restarted needs no repair yet',
+    [5],
+    /^wait 30 s, .* If it stays out: evha repair RUNBOOK node-2$/,
+  ],
+  ['restarted a minute ago does', [60], /^evha repair RUNBOOK node-2$/],
+  ['restarts again and again does', [90, 5], /^evha repair RUNBOOK node-2$/],
+])('a member that its guard %s', (_, secondsAgo, cure) => {
+  const said = /say "(.*The guard ends the process.*)"/.exec(shellFile('guard-act.sh'))?.[1]
+  const nowSeconds = Math.floor(snapshotWith().atMs / 1_000)
+  const lines = secondsAgo.map((ago) => `${nowSeconds - ago}.000000 node-2 evha-guard[7]: evha: ${said}`)
+  const log = on(2, { log: { value: summaryOf(readLog(lines.join('\n'))) } })
+  for (const state of ['waiting', 'crashing', 'restarted', 'stuck'] as const)
+    expect(judge(snapshotWith(is(2, state), log)).cause?.cure).toMatch(cure)
+})

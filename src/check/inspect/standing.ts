@@ -159,6 +159,7 @@ export function summaryOf(events: readonly LogEvent[]): LogSummary {
     upMs: nowMs - timeAt(starts.at(-1)),
     livesMs: starts.slice(1).map((end, k) => timeAt(end) - timeAt(starts[k])),
     crashes: Math.max(lives.length - 1 - lastGood, error === '' ? 0 : 1),
+    endedByGuardAtMs: events.flatMap(({ kind, atMs }) => (kind === 'endedByGuard' ? (atMs ?? []) : [])),
     leadLostAgoMs: [0, ...starts].flatMap((first, k) => {
       const life = events.slice(first, starts[k])
       const lost = life.find(({ kind }) => kind === 'leaderLockLost' || kind === 'shuttingDown')

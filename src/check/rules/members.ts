@@ -63,7 +63,9 @@ export const membersAreIn: Rule<ChainSnapshot> = {
       host: seat.spec.name,
       judge: () => {
         if (seat.missing !== undefined) throw new NotChecked(seat.missing)
-        return seat.is === 'in' ? behind(seat, roster, snapshot) : [absence(seat, roster)]
+        return seat.is === 'in'
+          ? behind(seat, roster, snapshot)
+          : [returning(seat, roster, snapshot) ?? absence(seat, roster)]
       },
     })),
 }
@@ -81,6 +83,22 @@ function behind({ spec, height }: Seat, { voting }: Roster, { pace }: ChainSnaps
       `it is at block ${height} and rising; the highest member is at ${head}`,
     ),
   ]
+}
+
+/** A restarted member is back within the first time. A second restart within the other shows that restarts do not help. */
+const [backWithinMs, againWithinMs] = [30_000, 300_000]
+
+/** The finding for a member that its guard has just restarted; null for any other. */
+function returning(seat: Seat, roster: Roster, { atMs }: ChainSnapshot): Finding | null {
+  const [endedMs = 0, again] = (seat.log?.endedByGuardAtMs ?? []).filter((ms) => atMs - ms < againWithinMs)
+  const repair = repairOf(seat.spec.name, roster)
+  if (again !== undefined || Math.abs(atMs - endedMs) > backWithinMs || repair === null) return null
+  if (!['restarts', 'silent', 'cutOff', 'stuck'].includes(seat.is)) return null
+  return {
+    ...absence(seat, roster),
+    what: 'its guard has just restarted it, and it does not vote yet',
+    cure: `wait ${backWithinMs / 1_000} s, and check again. If it stays out: ${repair}`,
+  }
 }
 
 function absence(seat: Seat, roster: Roster): Finding {

@@ -38,6 +38,8 @@ export function describeEvent(meaning: Exclude<LogMeaning, { kind: 'produced' | 
       return 'lost the leadership and ended (exit 1, by design)'
     case 'handingOver':
       return 'was made by its guard to hand over the lead'
+    case 'endedByGuard':
+      return 'was ended by its guard, for a restart'
     case 'quorumLost':
       return 'could not reach a majority of the members'
     case 'waitingForPeers':

@@ -38,6 +38,7 @@ export type LogMeaning =
   | { readonly kind: 'quorumLost' }
   /** Its guard moves the lead on purpose, after the node has sealed its transactions. */
   | { readonly kind: 'handingOver' }
+  | { readonly kind: 'endedByGuard' }
   /** A leader waits up to 30 s for its peers' headers before it produces (node.md: P2P wait). */
   | { readonly kind: 'waitingForPeers' }
   | { readonly kind: 'peerConnected'; readonly peerId: string }
@@ -176,6 +177,7 @@ function plainly(message: string): LogMeaning | undefined {
   if (message.startsWith('panic: ')) return endedBy(message)
   if (message.includes('shutdown timeout exceeded')) return { kind: 'shutdownTimedOut' }
   if (/^evha: .* It gives the lead to /.test(message)) return { kind: 'handingOver' }
+  if (/^evha: .* The guard ends the process/.test(message)) return { kind: 'endedByGuard' }
   return raftLibrary(message)
 }
 

@@ -24,7 +24,7 @@ interface Done {
   readonly changed: string
 }
 
-/** Looks once, and again for a bounded time while a finding stands or a member catches up. */
+/** Looks once, and again for a bounded time while a finding stands or a member catches up or comes back. */
 export async function untilCured(
   look: () => Promise<Concerns>,
   sleep: (ms: number) => Promise<void>,
@@ -34,7 +34,7 @@ export async function untilCured(
   const startedMs = clock.now()
   for (let isFirst = true; ; isFirst = false) {
     const seen = await look()
-    const [awaited] = [...seen.standing, ...seen.unknown.filter(({ id }) => id === 'da-catching-up')]
+    const [awaited] = [...seen.standing, ...seen.unknown.filter(({ cure }) => cure.startsWith('wait'))]
     const limitMs = seen.standing.some(isHealing) ? healingMs : momentMs
     if (awaited === undefined || clock.now() - startedMs >= limitMs) return seen
     if (isFirst) tell(`${lineOf(awaited)}; evha waits up to ${limitMs / 1_000} s`)
