@@ -11,20 +11,24 @@ export const daOf = async (context: DaContext, through: Host): Promise<DaClient>
 
 /**
  * The headers at DA's heights from `first` to `last`, in order. Anybody can write to DA, so only those that the chain's
- * proposer signed count.
+ * proposer signed for this chain count: the same key may sign for another one.
  */
 export function signedHeaders(
-  context: Pick<StepContext<{ check: Pick<SeenChain, 'daNamespace' | 'proposerAddress'> }>, 'facts'>,
+  context: Pick<
+    StepContext<{ check: Pick<SeenChain, 'chainId' | 'daNamespace' | 'proposerAddress'> }>,
+    'facts'
+  >,
   da: DaClient,
   first: number,
   last: number,
 ) {
-  const { daNamespace, proposerAddress } = fact(context, 'check')
+  const { chainId, daNamespace, proposerAddress } = fact(context, 'check')
   return answersInOrder(first, last, async (height) => {
     const blobs = await da.headerBlobs(height, daNamespace)
     if (blobs.kind !== 'ok') return blobs
     const value = blobs.value.filter(
-      ({ header, validSignature }) => validSignature && header.proposerAddress === proposerAddress,
+      ({ header, validSignature }) =>
+        header.chainId === chainId && header.proposerAddress === proposerAddress && validSignature,
     )
     return { ...blobs, value }
   })
