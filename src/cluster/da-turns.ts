@@ -4,6 +4,7 @@ import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
 import { placeOf } from '../chain/da/outlook.ts'
 import { highest, progressOf, untilFollowersRead, untilSubmitted } from '../chain/da/progress.ts'
 import type { DaContext } from '../chain/da/route.ts'
+import { isPolled } from '../evnode/config/da-polling.ts'
 import { daTripsToStart } from '../evnode/da.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import type { GateEvidence } from '../step/facts.ts'
@@ -137,13 +138,15 @@ const upWithinMs = 8_000
 
 /**
  * For each inspection of a wait: tells once when DA is why a running member does not answer. A node connects to DA
- * before it starts Raft (node.md: DA at a start). The question runs beside the wait, because it may take a minute.
+ * before it starts Raft, unless it polls (node.md: DA at a start). The question runs beside the wait, because it may take
+ * a minute.
  */
 export function daWaitReporter(context: DaContext): (seen: readonly MemberStatus[]) => void {
   const closedSince = new Map<Host['spec']['name'], number>()
   const asked = new Set<string>()
   const tell = async (host: Host) => {
     const access = await accessOf(context, host)
+    if (isPolled(access.route.daAddress)) return
     const blocker = access.head.kind !== 'ok' ? blockerOf(access) : undefined
     const ms = daTripsToStart * access.answerMs
     if (blocker !== undefined) context.tell(`${host.spec.name} waits for DA at its start: ${blocker.what}`)

@@ -54,10 +54,16 @@ const behindMax = 3
 
 const anyNamespace = Buffer.concat([Buffer.alloc(19), Buffer.from('evha-probe')]).toString('base64')
 
-/** Round trips to DA before a node starts Raft: two clients with two WebSockets each (node.md: DA at a start). */
+/**
+ * Round trips to DA before a node starts Raft: two clients with two WebSockets each. A node that polls needs none of them
+ * (node.md: DA at a start).
+ */
 export const daTripsToStart = 4
 /** A new leader also asks for DA's head before its first block. */
 export const daTripsToLead = daTripsToStart + 1
+
+export const daTrips = (polls: boolean) =>
+  polls ? { toStart: 0, toLead: 1 } : { toStart: daTripsToStart, toLead: daTripsToLead }
 
 /** Celestia's refusal of a height below its window (node.md: Celestia). */
 export const isPruned = (answer: Answer<unknown>): boolean =>

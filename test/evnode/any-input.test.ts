@@ -26,6 +26,7 @@ import {
   shown,
 } from '../../src/evnode/client-rules.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { addressFor, isPolled, plainAddress, polledAddress } from '../../src/evnode/config/da-polling.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
@@ -75,6 +76,7 @@ import { unsnap } from '../../src/evnode/store/snappy.ts'
 import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store/store.ts'
 import { firstKeyIn } from '../../src/evnode/store/table.ts'
 import { readTableList } from '../../src/evnode/store/table-list.ts'
+import { unitForDaAddress } from '../../src/evnode/unit/da-address.ts'
 import { daStartEnvironment, hasKeeper, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { isPlainValue, replaceFlag, withClientFlags, withService } from '../../src/evnode/unit/edit-flags.ts'
 import { environmentFiles, variablesOf } from '../../src/evnode/unit/environment.ts'
@@ -179,6 +181,9 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['readConfig', (text) => configProblems(readConfig(text)), yaml],
   ['configValues', (text) => [...configValues(text)], yaml],
   ['withValuesOf', (text) => withValuesOf(yaml, text, ['node.aggregator', 'da.address']), yaml],
+  ['polledAddress', (text) => isPolled(polledAddress(text)), 'wss://da.example/key'],
+  ['addressFor', (text) => plainAddress(addressFor(text, true)), 'http://da:7980'],
+  ['unitForDaAddress', (text) => unitForDaAddress(parseUnit(text), text, 'http://poll@da'), unit],
   ['withKeyIn', (text) => mergeConfig(yaml, withKeyIn(text)), '/var/lib/node'],
   ['mergeConfig', (text) => mergeConfig(text, { 'raft.enable': true, 'p2p.peers': 'a' }), yaml],
   ['readGenesis', readGenesis, genesis],

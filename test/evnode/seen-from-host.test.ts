@@ -242,3 +242,8 @@ test('ports that only Compose knows get a free port on loopback, or on the priva
     ],
   })
 })
+
+test('a DA service is found behind a user name', () => {
+  const argv = [...sequencer.argv.slice(0, -1), '--evnode.da.address=http://poll@local-da:7980']
+  expect(view({ ...sequencer, argv }).words).toContain('--evnode.da.address=http://poll@192.0.2.11:7980')
+})

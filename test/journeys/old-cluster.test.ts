@@ -91,6 +91,7 @@ journey(
         expect(await onAll(hosts, invocation), 'a node has stopped').toEqual(nodes)
         await refusesStranger(hosts, '')
         let { findings } = await check(hosts)
+        expect(findings.map(({ id }) => id)).toContain('da-subscribed')
         const restart = curesIn(findings).find((cure) => cure.includes('--config'))
         if (restart !== undefined) {
           await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
@@ -98,6 +99,7 @@ journey(
         }
         await types(unlisted(hosts), findings.find(({ id }) => id === 'build-unproved')?.cure ?? '')
         expect(await curesOf(hosts)).toEqual([])
+        await onAll(hosts, 'grep -q //poll@ /var/lib/*/config/evnode.yaml')
         await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
         await onAll(hosts, `grep -q evha-guard-ev-node ${exemptions}/evha-ev-node.service.conf`)
         // nft could not load a saved ruleset with the guard's rules.

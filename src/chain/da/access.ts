@@ -1,15 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { addressFor, isPolled } from '../../evnode/config/da-polling.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
-import {
-  daTarget,
-  daTripsToLead,
-  isDenied,
-  isReadOnly,
-  isSyncing,
-  isUntrusted,
-  wordsOf,
-} from '../../evnode/da.ts'
+import { daTarget, daTrips, isDenied, isReadOnly, isSyncing, isUntrusted, wordsOf } from '../../evnode/da.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
 import { type Build, canPoll, knownVersion } from '../../evnode/version.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -255,12 +247,13 @@ function slowness(all: readonly DaAnswers[]): Finding[] {
   const slow = all.filter(({ answerMs }) => answerMs >= slowMs)
   if (slow.length === 0) return []
   const ms = slowestMs(slow)
+  const { toLead } = daTrips(slow.every(({ route }) => isPolled(route.daAddress)))
   return [
     warns(
       'da-slow',
       slow.length === all.length ? everyNode : slow.map(({ spec }) => spec.name).join(', '),
       `DA is slow: it answers after ${duration(ms)}`,
-      `a node needs ${duration(daTripsToLead * ms)} longer from its start to its first block`,
+      `a node needs ${duration(toLead * ms)} longer from its start to its first block`,
       'a DA node near each host shortens every downtime',
       'the faster of two header.LocalHead calls from that host',
     ),

@@ -2,7 +2,7 @@ import { blocked } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../../chain/da/access.ts'
 import { ownRoute } from '../../../chain/da/route.ts'
-import { polledAddress } from '../../../evnode/config/da-polling.ts'
+import { isPolled, polledAddress } from '../../../evnode/config/da-polling.ts'
 import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
 import { configOn } from '../../../host/systemd/started-node.ts'
 import { configPath, staged } from '../../../host/systemd/unit-files.ts'
@@ -16,6 +16,8 @@ export interface DaAtGate {
   readonly height: number | null
   /** What one question takes the slowest host. */
   readonly answerMs: number
+  /** Every member polls DA. */
+  readonly pollsDa: boolean
 }
 
 /** Below this an answer is as quick as the network. */
@@ -47,8 +49,9 @@ export async function inspectDa(context: MigrationContext, roundMs: number): Pro
   return {
     height: Math.min(...all.flatMap(({ head }) => (head.kind === 'ok' ? head.value : []))),
     answerMs: ms < noticedMs ? 0 : ms,
+    pollsDa: all.every(({ route }) => isPolled(route.daAddress)),
   }
 }
 
-export const slowDaInWords = (answerMs: number) =>
-  `it answers after ${duration(answerMs)}; the nodes wait for ${daTripsToStart + daTripsToLead} answers in a row before the first block`
+export const slowDaInWords = (answerMs: number, polls: boolean) =>
+  `it answers after ${duration(answerMs)}; the nodes wait for ${polls ? 'one answer' : `${daTripsToStart + daTripsToLead} answers in a row`} before the first block`

@@ -35,7 +35,7 @@ export async function forecastDowntime(
   measured: Partial<MigrationFacts['weighCutover']>,
 ): Promise<Forecast> {
   const roundMs = await measureRound(context)
-  const { height: daHeight, answerMs: daAnswerMs } = await inspectDa(context, roundMs)
+  const { height: daHeight, answerMs: daAnswerMs, pollsDa } = await inspectDa(context, roundMs)
   const pass = measured.pass ?? lastPassOf(context)
   const { opening } = measured
   const opened = opening === undefined ? {} : { opening }
@@ -45,6 +45,7 @@ export async function forecastDowntime(
     roundMs,
     pass,
     daAnswerMs,
+    pollsDa,
     ...opened,
     ...(replay === null ? {} : { replay }),
   })
@@ -52,7 +53,7 @@ export async function forecastDowntime(
   const parts = cold.length === 0 ? usual : withColdClient(usual)
   const delays = [
     ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
-    ...(daAnswerMs === 0 ? [] : [['slow DA', slowDaInWords(daAnswerMs)] as const]),
+    ...(daAnswerMs === 0 ? [] : [['slow DA', slowDaInWords(daAnswerMs, pollsDa)] as const]),
     ...(cold.length === 0 ? [] : [['just started', coldInWords(cold)] as const]),
   ]
   return { parts, pass, daHeight, daAnswerMs, clients, delays }

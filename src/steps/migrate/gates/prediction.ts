@@ -1,7 +1,7 @@
 import { median } from '../../../base/median.ts'
 import { type WindowPart, windowPartNames } from '../../../base/names.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
-import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
+import { daTrips } from '../../../evnode/da.ts'
 import { firstClientBlock, replayBeginsMs } from '../../../evnode/execution.ts'
 import { fact } from '../../../step/step.ts'
 import type { Opening, PredictedPart, Replay } from '../../../step/window-figures.ts'
@@ -30,6 +30,8 @@ export interface JustMeasured {
   readonly opening?: Opening
   /** One answer of the slowest DA node. */
   readonly daAnswerMs?: number
+  /** Every member polls DA. */
+  readonly pollsDa?: boolean
 }
 
 /**
@@ -55,7 +57,7 @@ function usual(
 /** The window, part by part. The sum is the predicted gap, from the last old block to the first cluster block. */
 export function predictWindow(
   context: Pick<MigrationContext, 'facts' | 'seen'>,
-  { roundMs, pass, replay, opening, daAnswerMs = 0 }: JustMeasured,
+  { roundMs, pass, replay, opening, daAnswerMs = 0, pollsDa = false }: JustMeasured,
 ): readonly PredictedPart[] {
   const smoke = fact(context, 'smoke')
   const defaults = usual(fact(context, 'check').blockTimeMs)
@@ -70,7 +72,7 @@ export function predictWindow(
     // The round itself, the change of the decision file, the permits and the start take about one round each.
     decision: 4 * roundMs,
   }
-  const withWaits = (part: PredictedPart) => withDa(withOpening(part, opening), daAnswerMs)
+  const withWaits = (part: PredictedPart) => withDa(withOpening(part, opening), daAnswerMs, pollsDa)
   return windowPartNames.flatMap((name): PredictedPart | readonly PredictedPart[] => {
     if (name === 'replay') return replay === undefined ? [] : replayPart(replay)
     const fresh = measured[name]
@@ -106,12 +108,9 @@ function withOpening(part: PredictedPart, opening: Opening | undefined): Predict
 }
 
 /** The warm peers connect to DA before they start Raft, and so does the last one (node.md: DA at a start). */
-const daTripsIn: Readonly<Partial<Record<WindowPart, number>>> = {
-  warm: daTripsToStart,
-  produce: daTripsToLead,
-}
-
-function withDa(part: PredictedPart, answerMs: number): PredictedPart {
+function withDa(part: PredictedPart, answerMs: number, polls: boolean): PredictedPart {
+  const { toStart, toLead } = daTrips(polls)
+  const daTripsIn: Partial<Record<WindowPart, number>> = { warm: toStart, produce: toLead }
   const ms = answerMs * (daTripsIn[part.name] ?? 0)
   return { ...part, p50Ms: part.p50Ms + ms, p95Ms: part.p95Ms + Math.round(ms * 1.2) }
 }

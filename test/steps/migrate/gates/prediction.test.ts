@@ -145,3 +145,10 @@ test.each([
   )
   expect(sumP50(parts) - sumP50(predict(seen))).toBe(moreMs)
 })
+
+test('a slow DA costs nine answers, or one when the members poll it', () => {
+  const measured = { roundMs: 40, pass: { lastPassMs: 180, manifestMs: 60 }, daAnswerMs: 4_000 }
+  const moreMs = (pollsDa: boolean) =>
+    sumP50(predictWindow({ facts, seen: [] }, { ...measured, pollsDa })) - sumP50(predict([]))
+  expect([moreMs(false), moreMs(true)]).toEqual([36_000, 4_000])
+})
