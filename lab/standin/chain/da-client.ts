@@ -81,7 +81,7 @@ export async function dialDa({ settings, environment, log }: Node, signal: Abort
   const { daAddress, aggregator } = settings.config
   if (daAddress !== '' && mustPoll(daAddress)) {
     const asWebSocket = daAddress.replace(/^http/, 'ws')
-    const error = `failed to connect to blob namespace: cannot dial address ${asWebSocket} for malformed ws or wss URL`
+    const error = `failed to connect to blob namespace: cannot dial address ${asWebSocket} for malformed ws or wss URL: malformed ws or wss URL`
     log.warn(fallsBack, { error })
     // The node falls back to the address as it is written.
     if (asWebSocket === daAddress) throw new NodeFailure(`failed to create blob client: ${error}`)

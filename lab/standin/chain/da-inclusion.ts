@@ -30,12 +30,13 @@ export class DaInclusion {
     this.#rise()
   }
 
-  #noteRead(blobs: readonly BlobContent[], daHeight: number): void {
+  /** The real node fetches again what came by its subscription and completed no block (known-problems.md: 10). */
+  #noteRead(blobs: readonly BlobContent[], daHeight: number, isBySubscription: boolean): void {
     const included = this.#included
     const above = blobs.filter(({ height }) => height > included)
     if (this.#node.environment.lenient)
       for (const { item, height } of above) this.#marks.mark(item, height, daHeight)
-    else this.#marks.read(above, daHeight)
+    else if (!this.#marks.read(above, daHeight) && isBySubscription) this.#marks.read(above, daHeight)
     this.#rise()
   }
 
@@ -89,7 +90,8 @@ export class DaInclusion {
         if (!isOpen) log.warn(fallsBack)
         syncer.info(`starting ${isOpen ? 'follow' : 'poll'} loop`)
       })
-    // With a subscription, the real node at DA's head also knows what came since the last pause.
+    // With a subscription, the real node at DA's head also knows what came since the last pause. A lenient lab has
+    // no guard that could free a new leader, so there a node that polls knows that too.
     let isAtHead = false
     for (
       let height = this.startHeight;
@@ -99,7 +101,7 @@ export class DaInclusion {
       const blobs = await contentsAt(call, height, namespaces).catch(() => null)
       if (signal.aborted) return
       if (blobs?.kind === 'ok') {
-        this.#noteRead(blobs.value, height)
+        this.#noteRead(blobs.value, height, isAtHead && isSubscribed)
         height += 1
         continue
       }

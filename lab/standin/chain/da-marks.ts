@@ -27,17 +27,19 @@ export class DaMarks {
 
   /**
    * The blobs of one DA height. The real node discards a second header while the first waits for its data, and with it
-   * the mark, which both share (`block/internal/syncing/da_retriever.go:195`).
+   * the mark, which both share (`block/internal/syncing/da_retriever.go:195`). Returns whether they complete a block.
    */
-  read(blobs: readonly BlobContent[], daHeight: number): void {
+  read(blobs: readonly BlobContent[], daHeight: number): boolean {
     const { header, data } = this.#waiting
     for (const { item, height } of blobs) {
       if (item === 'header' && header.has(height)) this.#marks.header.delete(height)
       else this.mark(item, height, daHeight)
       this.#waiting[item].add(height)
     }
+    const { size } = header
     for (const { height, isEmpty } of blobs)
       if (header.has(height) && (data.delete(height) || isEmpty)) header.delete(height)
+    return header.size < size
   }
 
   forget(height: number): void {

@@ -1,14 +1,19 @@
+import { once } from 'node:events'
+import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { startDa } from '../../../lab/da/da.ts'
 import { submitBlobs } from '../../../lab/standin/chain/da-client.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
+import { slowDaAt } from '../../hosts/slow-da.ts'
+import { slowDaServer } from '../../hosts/slow-da-server.ts'
 import { leaderOf } from '../../lab/standin/leader.ts'
-import { heightOf, type Place, reaches, rpcOf } from '../../lab/standin/place.ts'
+import { heightOf, type Place, p2pAddressOf, reaches, rpcOf, singleFlags } from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 import { cluster, nodeAt } from './cluster.ts'
+import { endpointOf, post } from './queue.ts'
 
 const daBlockMs = 300
 const pace = ['--evnode.da.block_time', `${daBlockMs}ms`]
@@ -38,8 +43,86 @@ const includes = (place: Place, height: number) =>
 const transactionsOf = ({ events }: RunningNode) =>
   events.reduce((sum, event) => sum + (event.kind === 'produced' ? event.transactions : 0), 0)
 
-/** What members do with DA. */
+/** The subject's own DA, behind a proxy that can delay data. The proxy notes how each path was authorized. */
+async function lateDa(ground: Ground) {
+  const server = slowDaServer((await ground.withDa()).port).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  ground.using({ port, close: async () => server.close().closeAllConnections() })
+  const authorized: Record<string, string> = {}
+  server.on('request', ({ url = '', headers: { authorization } }) => {
+    if (authorization !== undefined) authorized[url] = authorization
+  })
+  const da = slowDaAt(async () => connect(port, '127.0.0.1'))
+  await da.set({ passMs: [0, 0], answerMs: 0, hasWebSockets: true })
+  return { ...da, authorized, at: `127.0.0.1:${port}` }
+}
+
+/** What members and full nodes do with DA. */
 export const daMemberCases: readonly Case[] = [
+  aCase(
+    'a header before its data, by WebSocket and by polling',
+    'the user name in da.address',
+    async (ground) => {
+      const da = await lateDa(ground)
+      const place = await ground.place(await ground.newHome('sequencer'), 'sequencer')
+      const endpoint = await endpointOf(place)
+      // A lazy chain makes no empty block, which would complete the DA height of the headers.
+      const lazy = ['--evnode.node.lazy_mode', '--evnode.node.lazy_block_interval', '1h']
+      const env = { EVHA_STANDIN_STRICT: '1' }
+      const sequencer = ground.start(
+        place.home,
+        [...singleFlags(place), ...pace, ...lazy, '--kv-endpoint', endpoint],
+        { env },
+      )
+      const blockWith = async (name: string) => {
+        const before = transactionsOf(sequencer)
+        await post(endpoint, name, 1)
+        await until('a block with the transaction', () => transactionsOf(sequencer) > before || undefined)
+        return sequencer.produced.at(-1) ?? 0
+      }
+      const follow = async (name: string, address: string, ...more: string[]) => {
+        const own = await ground.place(await ground.peerOf(place.home, name, { data: false }), name)
+        const flags = ['--evnode.node.aggregator=false', '--evnode.p2p.peers', p2pAddressOf(place), ...pace]
+        const all = [...singleFlags(own), ...flags, '--evnode.da.address', address, ...more]
+        return { ...own, node: ground.start(own.home, all, { env, withoutDaFlag: true }) }
+      }
+      const first = await blockWith('first')
+      await includes(place, first)
+      const [subscriber, polling, withToken, withoutHttp] = await Promise.all([
+        follow('subscriber', `http://${da.at}`),
+        follow('polling', `http://poll@${da.at}/plain`),
+        follow('with-token', `http://poll@${da.at}/token`, '--evnode.da.auth_token', 'a-token'),
+        follow('without-http', `ws://poll@${da.at}`),
+      ])
+      const followers = [subscriber, polling, withToken]
+      await Promise.all(followers.map((one) => includes(one, first)))
+      await da.set({ dataLateMs: 5 * daBlockMs })
+      // The subscriber must be at DA's head before the third block, and gets the time of the fourth to include it.
+      const late: number[] = []
+      for (const name of ['a', 'b', 'c', 'd']) {
+        const height = await blockWith(name)
+        await Promise.all([
+          includes(polling, height),
+          includes(withToken, height),
+          reaches(subscriber, height),
+        ])
+        late.push(height)
+      }
+      const said = ({ stderr }: RunningNode, what: RegExp) =>
+        [...new Set(stderr.match(what))].map((line) => line.replaceAll(da.at, '<da>'))
+      return {
+        subscriberIncludes: (await counterOn(subscriber, 'd')) >= (late[2] ?? 0),
+        loops: followers.map(({ node }) => said(node, /starting (poll|follow) loop/g)),
+        warning: said(polling.node, /failed to connect to blob[^"]*|DA websocket[^"]*/g),
+        authorized: da.authorized,
+        withoutHttp: [
+          await ground.ended(withoutHttp.node),
+          ...said(withoutHttp.node, /failed to create blob client/g),
+        ],
+      }
+    },
+  ),
   aCase('a follower whose first DA height is pruned', 'the DA start height', async (ground) => {
     const da = await labDa(ground)
     const { places, nodes } = await cluster(ground, ...pace)

@@ -33,14 +33,16 @@ export function singleFlags(place: Place): string[] {
   ]
 }
 
+export const p2pAddressOf = ({ address, p2pPort, home }: Place): string =>
+  `/ip4/${address}/tcp/${p2pPort}/p2p/${peerIdOf(readFileSync(join(home, 'config', 'node_key.json'), 'utf8'))}`
+
 /** Flags of a member among members. */
 export function memberFlags(place: Place, members: readonly Place[]): string[] {
   const others = members.filter((member) => member !== place)
-  const peerId = ({ home }: Place) => peerIdOf(readFileSync(join(home, 'config', 'node_key.json'), 'utf8'))
   return [
     ...singleFlags(place),
     '--evnode.p2p.peers',
-    others.map((other) => `/ip4/${other.address}/tcp/${other.p2pPort}/p2p/${peerId(other)}`).join(','),
+    others.map(p2pAddressOf).join(','),
     '--evnode.raft.enable=true',
     // The longest possible lease, so that no leader loses it on a busy machine.
     '--evnode.raft.leader_lease_timeout',

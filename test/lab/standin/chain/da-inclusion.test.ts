@@ -162,6 +162,28 @@ test('a subscriber hears of new blobs, where DA takes WebSockets', async () => {
   await expect.poll(() => heard).toBe(1)
 })
 
+test('a header that comes before its data stops a subscriber, but no node that polls or catches up', async () => {
+  const da = await slowDa()
+  await da.set({ hasWebSockets: true })
+  const polling = nodeAt({ route: { ...da.route, daAddress: da.route.daAddress.replace('//', '//poll@') } })
+  const [leader, subscriber, late] = [nodeAt(da), nodeAt(da), nodeAt(da)]
+  for (const follower of [polling, subscriber]) void follower.follow()
+  await expect.poll(() => subscriber.said).toContain('starting follow loop')
+  void leader.lead()
+  await subscriber.counts('d', 3)
+  await da.set({ dataLateMs: 200 })
+  for (const { store } of [polling, subscriber, late, leader])
+    store.append(
+      signBlock({ chainId: 'test', parent: store.head, timeNs: 1n, transactions: ['AQ=='] }, key),
+      '',
+    )
+  await polling.counts('d', 4)
+  await expect.poll(() => subscriber.store.daMarks.daHeightOf('data', 4)).toBeDefined()
+  expect(subscriber.store.counter('d')).toBe(3)
+  void late.follow()
+  await late.counts('d', 4)
+})
+
 test('with a user name in the address a follower polls, and sends Basic auth unless it has a token', async () => {
   const da = await slowDa()
   await da.set({ hasWebSockets: true })
