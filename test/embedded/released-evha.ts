@@ -13,6 +13,7 @@ export const releases = {
   third: '03a4162',
   fourth: '2e6ca39',
   fifth: 'a11688f',
+  sixth: 'b4c08e5',
 } as const
 
 /** False in a copy of the sources without the git history. */

@@ -87,7 +87,7 @@ journey(
       const fix = () => ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
       const nodes = await onAll(hosts, invocation)
       await unnoticed(hosts, async () => {
-        await (commit === releases.fifth ? watchedBy(await byRelease(commit, hosts), fix) : fix())
+        await (commit === commits[0] ? watchedBy(await byRelease(commit, hosts), fix) : fix())
         expect(await onAll(hosts, invocation), 'a node has stopped').toEqual(nodes)
         await refusesStranger(hosts, '')
         let { findings } = await check(hosts)
