@@ -79,6 +79,15 @@ groups:
           summary: '{{ $labels.chain }}, {{ $labels.node }}: {{ $labels.id }}'
           command: 'evha check {{ $labels.runbook }}'
 
+      - alert: EvhaGuardBudgetSpent
+        expr: |
+          (evha_finding{id="guard-budget-spent"})
+          * on (job, instance) group_left (runbook) evha_watch_info
+        labels: { severity: warning }
+        annotations:
+          summary: 'the guard of {{ $labels.node }} of {{ $labels.chain }} has used up its remedies'
+          command: 'evha check {{ $labels.runbook }}'
+
       # A failover holds requests for seconds. A chain that is down has its own alert.
       - alert: EvhaUsersWait
         expr: |

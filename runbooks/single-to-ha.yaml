@@ -51,6 +51,9 @@ node:
   #   tokenFile: /etc/ev-node/da-token
   #   signingAddresses: [celestia1example]
 
+  # false: while blocks come, the guard restarts no member, moves no lead and submits nothing to DA (docs/da.md).
+  # remedies: true
+
 # 3, 5 or 7 nodes. An even number survives no more failures than one node fewer.
 nodes:
   # name     the Raft node id, and how every message calls the host

@@ -38,6 +38,10 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'node.da.address': ['the URL of the [DA node](da.md) that this node uses', asSource],
   'node.da.tokenFile': ["a file on the node's host with the token for its DA node", "the sequencer's token"],
   'node.da.signingAddresses': ["the accounts that pay for this node's submissions to DA", asSource],
+  'node.remedies': [
+    '`false` switches off what the guard does [while blocks come](da.md#the-budget-of-remedies). `evha check --fix` applies it',
+    true,
+  ],
   'nodes.name': ["the node's Raft id, and its name in messages", required],
   'nodes.ssh': [
     'the login: `user@host:port`, or the keys `host`, `port`, `user`, `identityFile` and `knownHostsFile`',

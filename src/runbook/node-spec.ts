@@ -42,6 +42,8 @@ export interface NodeSpec {
   readonly execution?: ExecutionPlace
   /** Its way to DA by the runbook; absent fields are as on the node whose configuration it gets. */
   readonly da?: OwnDa
+  /** False: its guard leaves the member alone while blocks come. */
+  readonly remedies?: boolean
 }
 
 export interface OwnDa {

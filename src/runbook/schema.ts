@@ -81,6 +81,7 @@ const nodeKeys = {
   paths: section(paths),
   execution: section(execution),
   da: section(ownDa),
+  remedies: flag.exactOptional(),
 }
 
 const nodeDefaults = z.strictObject(nodeKeys)

@@ -103,6 +103,7 @@ export const findingIds = [
   'full-node-in-docker',
   'full-node-stopped',
   'genesis-of-other-chain',
+  'guard-budget-spent',
   'guard-cannot-read-da',
   'guard-frozen',
   'guard-in-doubt',

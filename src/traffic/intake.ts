@@ -1,6 +1,12 @@
 import { duration } from '../base/time-words.ts'
 import { readBlock } from '../chain/blocks.ts'
-import { awaitMoment, type DaPause, type LastWait, pauseSubmissions } from '../chain/da/before-stop.ts'
+import {
+  awaitMoment,
+  type DaPause,
+  type LastWait,
+  pauseSubmissions,
+  resumingOnFailure,
+} from '../chain/da/before-stop.ts'
 import { heightOf } from '../chain/head.ts'
 import { leaderAmong } from '../chain/leader.ts'
 import { defaultScrapeIntervalMs } from '../evnode/config/config.ts'
@@ -151,8 +157,10 @@ export async function withoutIntake<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   try {
-    await holdAndSeal(context, stopping)
-    return await work()
+    return await resumingOnFailure(context, async () => {
+      await holdAndSeal(context, stopping)
+      return work()
+    })
   } finally {
     if (!context.signal.aborted) await release(context, stopping.who, stopping.withClients)
   }

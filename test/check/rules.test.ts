@@ -152,6 +152,11 @@ test.each<[string, readonly Changes[], readonly string[]]>([
     ],
     ['warns da-inclusion-stuck node-3'],
   ],
+  [
+    'a guard has spent its budget',
+    [on(2, { 'settings.guard.isBudgetSpent': true })],
+    ['warns guard-budget-spent node-2'],
+  ],
   ['a guard has found a header twice on DA', [repeated(60e3)], ['warns da-header-repeated every node']],
   ['two days ago', [repeated(2 * dayMs)], []],
   [

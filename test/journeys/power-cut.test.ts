@@ -1,11 +1,15 @@
 // What hosts do without evha: in an upgrade, with old files, and after a power cut of all members.
 
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
+import type { Command } from '../../src/base/command.ts'
+import { quoteAll } from '../../src/base/quote.ts'
 import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
+import { pauseDa, resumeDa } from '../../src/host/guard/member-guard.ts'
+import { runbookFromText } from '../../src/runbook/load.ts'
 import { advises } from '../advice.ts'
 import { type Build, buildText } from '../builds.ts'
 import { recipe } from '../documented.ts'
@@ -189,6 +193,26 @@ journey(
     })
 
     stage(
+      "a pause of DA refuses the node's user, and leaves no rule when its process is killed",
+      async (hosts) => {
+        const leader = await leaderOf(hosts)
+        const spec = runbookFromText(readFileSync(hosts.runbook, 'utf8'), hosts.runbook).nodes.find(
+          ({ name }) => name === leader,
+        )
+        const rules = async () => (await did(hosts, leader, 'iptables-legacy-save')).stdout
+        const typed = ({ argv }: Command) => did(hosts, leader, 'sh', quoteAll(argv))
+        const kill = `systemctl kill -s KILL 'evha-*-da-stop.service'`
+        for (const end of [() => did(hosts, leader, kill), () => typed(resumeDa(spec ?? expect.fail()))]) {
+          await typed(pauseDa(spec ?? expect.fail()))
+          expect(await rules()).toMatch(/-da-stop-O .*--dport 7980 .*REJECT/)
+          await end()
+          await until('the end of the pause', async () => !(await rules()).includes('-da-stop') || undefined)
+        }
+        await submitsHead(hosts, leader)
+      },
+    )
+
+    stage(
       'the leader dies between a header and its data, and its successor has not read DA: blocks become final again',
       async (hosts) => {
         const da = slowDaOf(hosts)
@@ -214,7 +238,7 @@ journey(
         expect(said).toContain('It gives the lead to a member that has read DA')
         const repeated = (await check(hosts)).findings.find(({ id }) => id === 'da-header-repeated')
         expect(repeated?.cure).toMatch(/--evnode\.da\.start_height=\d+$/)
-        expect((await onAll(hosts, 'iptables-legacy-save')).join()).not.toContain('evha-da')
+        expect((await onAll(hosts, 'iptables-legacy-save')).join()).not.toMatch(/evha-\d+-da/)
       },
     )
 

@@ -5,13 +5,13 @@
 import { duration } from '../../base/time-words.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
-import { pauseDa } from '../../host/guard/member-guard.ts'
+import { pauseDa, resumeDa } from '../../host/guard/member-guard.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { orNull, runCommand, until } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
 import { readBlock } from '../blocks.ts'
 import { heightOf } from '../head.ts'
-import { counterOf } from './progress.ts'
+import { counterOf, readProgress } from './progress.ts'
 
 /** A wait for the moment of a stop. */
 export interface LastWait {
@@ -35,6 +35,8 @@ export const pauseLastsMs = 55_000
 const actsMs = 1_500
 /** A follower that polls DA has read it after one DA block, and this time. */
 const readsMs = 2_000
+/** The followers' DA nodes may be late. They get so much of the pause. */
+const readsMaxMs = 35_000
 /** The node counts empty blocks as submitted only now and then. More blocks than these are taken to have transactions. */
 const emptyBlocksMax = 30
 
@@ -122,7 +124,7 @@ const withoutRest = (context: CommonContext, producer: Host, timeoutMs: number) 
  * pause lasts, and else at the next rest. With `earlier`, a step before this one has tried the pause already.
  */
 export async function pauseSubmissions(
-  context: CommonContext,
+  context: NodesContext,
   producer: Host,
   hasFollowers: boolean,
   earlier?: DaPause,
@@ -133,8 +135,42 @@ export async function pauseSubmissions(
   return { atMs: context.now(), lastly: { timeoutMs: 0, look: () => Promise.resolve(true) } }
 }
 
+/** The producers that this process has paused. */
+const pausedHosts = new WeakSet<Host['remote']>()
+
+/** Ends the pause of a producer that does not stop after all. It never fails, because the pause ends anyway. */
+export async function resumeSubmissions(context: CommonContext, producer: Host): Promise<void> {
+  pausedHosts.delete(producer.remote)
+  await orNull(context, () => runCommand(context, producer, resumeDa(producer.spec)))
+}
+
+/** Runs work that pauses a producer and stops it. If the work fails or is interrupted, the pause ends at once. */
+export async function resumingOnFailure<T>(context: NodesContext, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work()
+  } catch (thrown) {
+    const uninterrupted = { ...context, signal: new AbortController().signal }
+    const paused = context.nodes.filter(({ remote }) => pausedHosts.has(remote))
+    await Promise.allSettled(paused.map((host) => resumeSubmissions(uninterrupted, host)))
+    throw thrown
+  } finally {
+    for (const { remote } of context.nodes) pausedHosts.delete(remote)
+  }
+}
+
+/** A leader never reads DA, so its successor must have included all that was submitted. */
+async function awaitReaders(context: NodesContext, producer: Host, untilMs: number): Promise<void> {
+  const submitted = (await readProgress(context, producer))?.submitted ?? 0
+  const followers = context.nodes.filter(({ spec }) => spec.name !== producer.spec.name)
+  await until(context, { timeoutMs: untilMs - context.now(), everyMs: 500 }, async () => {
+    const heights = await Promise.all(followers.map((host) => counterOf(context, host, counterKeys.included)))
+    const known = heights.filter((height) => height !== null)
+    return known.length === 0 || Math.max(...known) >= submitted || null
+  })
+}
+
 export async function pauseAtRest(
-  context: CommonContext,
+  context: NodesContext,
   producer: Host,
   config: Pace,
   hasFollowers: boolean,
@@ -156,8 +192,11 @@ export async function pauseAtRest(
     const atMs = context.now()
     const paused = await orNull(context, () => runCommand(context, producer, pauseDa(producer.spec)))
     if (paused?.exitCode !== 0) return { atMs: null }
+    pausedHosts.add(producer.remote)
     if (rest === null) missed()
-    if (hasFollowers) await context.sleep(config.daBlockTimeMs + readsMs)
+    if (!hasFollowers) return { atMs }
+    await context.sleep(config.daBlockTimeMs + readsMs)
+    await awaitReaders(context, producer, atMs + readsMaxMs)
     return { atMs }
   }
   const { atMs } = earlier ?? (await pause())

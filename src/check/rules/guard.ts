@@ -1,5 +1,5 @@
 import { duration } from '../../base/time-words.ts'
-import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
+import { guardSilenceMaxMs, remediesMax } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
 import { blocks, chooseCure, everyNode, type Finding, warns, whereIdle } from '../../step/finding.ts'
@@ -15,9 +15,11 @@ const lacks: Readonly<Record<string, string>> = {
   'no-answer': 'curl gets no answer from its DA node',
   'not-synced': 'its DA node does not report that it is synced',
   'header-not-found': 'the answers of its DA node lack a header that the member has seen there',
+  'no-openssl': "its host lacks OpenSSL 3, so the guard cannot verify the signatures of DA's blobs",
 }
 const cureOfLack: Readonly<Record<string, string>> = {
   'no-answer': "let curl reach da.address as root, with the node's certificates and proxy",
+  'no-openssl': 'install OpenSSL 3 or later as `openssl`',
   'not-synced': 'let its DA node catch up with its network',
   'header-not-found':
     "give it a DA node of the chain's own network, and run a build of the node that evha has tested",
@@ -31,6 +33,7 @@ export const guardRules: readonly Rule[] = [
       ...guardFindings(own),
       ...(is === 'in' ? [...stoppedGuard(own), ...frozenGuard(own)] : []),
       ...leak(own, is === 'in'),
+      ...spentBudget(own),
       ...(produces === true ? [] : doubts(own)),
     ]
   }),
@@ -43,7 +46,9 @@ export const guardRules: readonly Rule[] = [
         'guard-cannot-read-da',
         spec.name,
         `its guard could not compare the chain with DA: ${lackInWords(lack)}`,
-        'after a reboot of all hosts this member could not lead',
+        lack === 'no-openssl'
+          ? 'the guard cannot publish a block again, and one forged header would keep this member from leading after a reboot of all hosts'
+          : 'after a reboot of all hosts this member could not lead',
         `${cureOfLack[lack] ?? 'read the log of its guard'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
         `the guard says ${lack}`,
       ),
@@ -96,7 +101,7 @@ function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] 
         spec.name,
         guardDrift === dropIn
           ? 'it has no guard'
-          : 'its guard differs from the one that this version of evha installs',
+          : 'its guard differs from the one that this version of evha installs for this runbook',
         'a member may sign heights twice after a power cut or a restore, and the chain may stay down while one member is missing',
         'evha check RUNBOOK --fix',
         `${guardDrift} is missing or differs`,
@@ -141,6 +146,20 @@ function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: 
     `the guard was last active ${duration(silentMs)} ago`,
   )
   return [{ ...finding, fix: { commands: [restartUnit(guard).argv], undo: `systemctl stop ${guard}` } }]
+}
+
+function spentBudget({ spec, guard }: MemberSettings): Finding[] {
+  if (!guard.isBudgetSpent) return []
+  return [
+    warns(
+      'guard-budget-spent',
+      spec.name,
+      `its guard has used ${remediesMax} remedies within an hour that no lost leader explains, and waits with further ones`,
+      'a fault keeps coming back, and finality may stall on this member. The guard still prevents a second signature, and still restarts a stopped chain',
+      `fix the other findings of this member. The guard's reasons are on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
+      `its last action: ${guard.said}`,
+    ),
+  ]
 }
 
 function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {

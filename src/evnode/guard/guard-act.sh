@@ -2,10 +2,10 @@
 # What the guard does when guard-decide.sh has chosen it. It only ever ends the member's process; systemd starts the next one.
 
 # In the member's journal, where an operator looks first.
-say() { note_action "$1"; log_for_member "$1"; }
+say() { note_action "$(printable "$1")"; log_for_member "$1"; }
 
 log_for_member() {
-  printf 'MESSAGE=evha: %s\nSYSLOG_IDENTIFIER=evha-guard\nOBJECT_SYSTEMD_UNIT=%s\n' "$1" "$unit" | timeout 2 logger --journald || echo "evha: $1"
+  printf 'MESSAGE=evha: %s\nSYSLOG_IDENTIFIER=evha-guard\nOBJECT_SYSTEMD_UNIT=%s\n' "$(printable "$1")" "$unit" | timeout 2 logger --journald || printable "evha: $1"
 }
 
 none() { :; }
@@ -107,6 +107,11 @@ resign() { end 0; }
 count_stall() { note stalls $((stalls < 5 ? stalls + 1 : 5)); }
 end_stalled() { count_stall && end 5; }
 
+end_without_da() {
+  ! blocks_come || record_remedy 0
+  end_stalled
+}
+
 end_stale() {
   ((committed >= logged)) || count_stall
   end 1
@@ -114,6 +119,7 @@ end_stale() {
 
 # A leader would apply the next process's log before that process listens to it.
 end_behind() {
+  ! blocks_come || spend_remedy
   if blocks_come && ((snapshotted <= stored)); then : > "$volatile/catch-up"; fi
   end_stalled
 }

@@ -44,7 +44,9 @@ finds_header() {
   [[ ! $daAnswer =~ $pruned ]] || return 0
   blobs=$(list_blobs "$2" 1 $(($1 - 1)) <<< "$daAnswer") || return
   lack='header-not-found'
-  grep -qxE "$2 (header|empty) $1" <<< "$blobs"
+  grep -qxE "$2 (header|empty) $1" <<< "$blobs" || return
+  # A guard that takes the chain's own header for a forged one would overlook a higher one too.
+  ! can_verify || [ -n "$(authentic_blobs "$1" "$2" | cut -d ' ' -f 1; forget_blobs)" ]
 }
 
 # Sets $daHead, and $lack to the evidence that is missing. A member that has included no block knows of no header.
@@ -57,14 +59,17 @@ has_da_evidence() {
   { ((block == 0 || number == 0)) || finds_header "$block" "$number"; } && ask_synced_head
 }
 
-# highest_among ABOVE: prints the highest of the headers in $blobs that the chain's key has signed, or 0. It fails when DA does.
+# highest_among ABOVE: prints the highest of the headers in $blobs that the chain's key has signed, or 0.
+# It fails when DA does, and for a header that it cannot verify.
 highest_among() {
   local places at headers block json
   places=$(sort -k 3 -rn <<< "$blobs" | awk 'NF == 3 && $2 != "data" && !seen[$1]++ { print $1 }')
   for at in $places; do
     headers=$(read_piece "$at" "$at" "$1" "$headerSpace" full) || return
     while read -r _ _ block json; do
-      if [ -n "$json" ] && ! is_forged "$json" "$chainKey"; then echo "$block" && return; fi
+      [ -n "$json" ] || continue
+      verify_blob "$json"
+      case $? in 0) echo "$block" && return ;; 2) note da-lack no-openssl && return 1 ;; esac
     done <<< "$(grep -v '^[0-9]* data ' <<< "$headers" | sort -k 3 -rn)"
   done
   echo 0
@@ -113,5 +118,5 @@ try_da() {
   read_settings
   read_pace
   read_node_environment
-  if daWait=15 has_da_evidence; then echo ok; else echo "$lack"; fi
+  if ! daWait=15 has_da_evidence; then echo "$lack"; elif can_verify; then echo ok; else echo no-openssl; fi
 }

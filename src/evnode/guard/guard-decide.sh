@@ -3,7 +3,7 @@
 # Each role has its named conditions first, and then its decision, in which the first match wins.
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
-peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 pausedMax=45
+peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 pausedMax=50
 # For the node's default DA; read_pace sets them for the member's.
 daBlock=6 finalWait=15
 
@@ -41,6 +41,16 @@ find_doubt() {
   elif ((!isCompared)); then doubt='da-unread'
   else doubt=''; fi
 }
+
+# --- The budget of the remedies that are used while blocks come. Nothing limits what brings a stopped chain back.
+
+# remediesMax in guard-status.ts
+remediesMax=3
+
+has_budget() { [ "$remedies" = on ] && ((spent < remediesMax)); }
+# An election is a new fault. A guard gives the lead only to a member that has read all, so no hand-over explains the next one.
+is_explained() { if [ "$role" = leader ]; then ((wasElectedUnread && explained < 1)); else ((explained < 2)); fi; }
+may_use_remedy() { has_budget || { [ "$remedies" = on ] && is_explained; }; }
 
 # --- A leader that may not sign yet
 
@@ -95,28 +105,31 @@ may_have_met_repeats() { ((isNewTerm && heals == 0 && lateAge > 0)); }
 has_healthy_successor() { ((finalPeers > 0)) && is_spare; }
 # The successor would repeat headers that are under way. Some batching strategies never show a rest between submissions.
 may_pause_da() { ((isDaIdle || lateAge > (finalWait << heals) + 30)); }
-# The followers poll DA once in each of its blocks.
-followers_have_read() { ((pausedAge >= daBlock + 2)); }
+# No height shows that a follower has read headers whose data is still missing. So it waits as long as its last blocks took, and one poll.
+has_read_all() { ((hasReadDa && included >= submittedBoth && headersAge >= readLag + daBlock)); }
+# A follower learns of the last submission with the next block. Without a pause the next one comes before it has read all.
+followers_have_read() { ((pausedAge >= daBlock + 4 && (isPauseReal ? readPeers : finalPeers) > 0)); }
 # The former leader restarts, so the others must be a quorum. Followers that have read DA do not restart meanwhile; any other may.
 may_hand_over() { ((finalPeers >= quorum)) || may_spend_vote; }
 
 # A leader never reads DA, so it includes nothing more if it was elected before it had read the last leader's submissions.
 as_stuck_leader() {
   if ((!isDaPaused)); then
-    if has_healthy_successor && may_pause_da; then choose pause_da; fi
-  elif ! has_healthy_successor || ((pausedAge > pausedMax)); then choose resume_da
+    if has_healthy_successor && may_pause_da && may_use_remedy; then choose pause_da; fi
+  elif ! is_spare || ((pausedAge > pausedMax)); then choose resume_da
   elif followers_have_read && may_hand_over; then choose hand_over_for_finality; fi
 }
 
-# New copies cost no vote, and free full nodes too. If they have not helped, a restart is tried in between.
-should_republish() { [ "$cause" = repeated ] && ! { ((heals % 2 == 1)) && is_spare; }; }
-# The member's DA node has had the block for so long that the node must have read it.
-has_missed_its_block() { [[ $cause == unread || $cause == repeated ]] && ((causeAge > 2 * daBlock)); }
+# New copies cost no vote, and free full nodes too. DA needs time to show them, and a second publication mends two in one block of DA.
+should_republish() { [ "$cause" = repeated ] && ((publications < 2 && republishAge > 60)); }
+# The member's DA node has had the block for so long that the node must have read it. A restart would begin a long walk anew.
+has_missed_its_block() { [ "$cause" = unread ] && ((causeAge > 2 * daBlock + 4 && finalIdle > walkTime << heals)); }
 
-# Copies of two guards in one block of DA would be repeated headers again.
-is_own_da_block() { ((causeAge >= rank * (daBlock + 1))); }
+# A guard waits until it would see the copies of the guard before it. Both in one block of DA would be repeated headers again.
+is_own_da_block() { ((causeAge >= rank * (daBlock + 1 + (readLag < 30 ? readLag : 30)))); }
 
 as_stuck_follower() {
+  may_use_remedy || return 0
   if should_republish; then ! is_own_da_block || choose republish
   elif is_finality_stuck && has_missed_its_block && may_spend_vote; then
     choose end_unread "This member's DA-included height stays at $included, although DA has the next block."
@@ -137,8 +150,8 @@ as_leader() {
     if is_spare; then choose resign "This member leads, and its disk hangs or is full."; fi
   elif [ "$client" = bad ] && ((idle > 1)); then
     if is_spare && ((fitPeers > 0)); then choose resign "This member leads, and its execution client does not answer."; fi
-  elif ((aloneWithoutDa > daLossMax)) && is_spare; then
-    choose end_stalled "This member leads, and its DA node does not answer. Another member's does."
+  elif ((aloneWithoutDa > daLossMax)) && is_spare && { ! blocks_come || has_budget; }; then
+    choose end_without_da "This member leads, and its DA node does not answer. Another member's does."
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."
   elif is_finality_stuck; then as_stuck_leader
@@ -168,7 +181,7 @@ as_follower() {
   find_goal
   if is_left_to_itself && has_log_to_apply && can_take_step; then choose apply_log
   elif ((isCutOff)); then is_still_catching_up || choose reconnect
-  elif stays_behind && can_work && may_leave; then
+  elif stays_behind && can_work && may_leave && { ! blocks_come || may_use_remedy; }; then
     choose end_behind "This member's store stays at block $stored, and its Raft log has block $logged."
   fi
 }

@@ -61,18 +61,32 @@ initial_facts() {
   lateAge=0         # for how long a submitted block has not been included
   finalIdle=0       # since the included height rose
   hasReadDa=0       # it includes the submitted blocks in time
+  submittedBoth=0   # the last block whose header and data count as submitted
+  headersAge=0      # since it has learnt of a submission of headers
+  readLag=0         # the time that it needs to include a submitted block
+  hasReadAll=0      # it has read all that the leader has submitted
+  wasElectedUnread=1 # it had not when it was elected, so no guard gave it the lead
   isNewTerm=0       # a leader was elected since the included height last rested
   cause=unknown     # why it does not, by DA: repeated, unread, missing or unknown
   causeAge=0        # for how long DA has shown that
+  walkTime=0        # the time that its node may need to reach that block on DA
+  publications=0    # how often this guard has published that block again
+  republishAge=999  # since it last tried
   heals=0           # tries to heal at this included height
   isDaIdle=0        # no submission of headers is under way
   isDaPaused=0      # the guard keeps this leader from submitting
   pausedAge=0       # since then
+  isPauseReal=0     # the host has refused a connection of the node's user to DA
+
+  # Remedies while blocks came
+  spent=0           # those of the last hour that no fault explains
+  explained=0       # those that the election of this term explains
 
   # Its peers
   voters=0          # those that vote
   fitPeers=0        # those of them that could lead
   finalPeers=0      # those of these that have read DA
+  readPeers=0       # those of these that have read all of it
   shorterPeers=0    # fit ones whose logs are shorter than its own
   quorumAge=0       # for how long it has been connected with a quorum
   isTurn=0          # this guard may take its member away now

@@ -5,6 +5,7 @@
 #   abstains   no request for a vote leaves; the member still votes
 #   isUnfit    other guards learn that this member should not get the lead
 #   hasReadDa  other guards learn that its DA-included height rises
+#   hasReadAll other guards learn that it has read all that is submitted
 #   holdsUsers the proxies' check of this member fails, so they hold requests
 #   isCutOff   no other member's request arrives
 #   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
@@ -58,6 +59,7 @@ incoming_rules() {
   # The last packet of any request with a block is longer, so no transaction can set this off.
   ((!isUnfit)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $fitQuestion $reset"
   ((hasReadDa)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $finalQuestion $reset"
+  ((hasReadAll)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $readQuestion $reset"
   # A proxy asks the node's RPC, or its forwarder (src/traffic/route-units.ts).
   for port in "$rpcPort" $((rpcPort <= 64535 ? rpcPort + 1000 : rpcPort - 1000)); do
     ((!holdsUsers)) || rule "-d $raftHost --dport $port $has \"/raft/node HTTP/1.1|0d0a|Host: node|0d0a|\" $reset"

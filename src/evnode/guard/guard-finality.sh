@@ -8,10 +8,12 @@ emptyData=bjQLnP+zepicpUTmu3gKLHiQHT+zNzh2hRGjBhevoB0= sealedMax=6
 
 begin_finality() {
   local height=''
-  dueHeight=0 dueAt=$now includedAt=$now countedAt=0 submittedHeaders=0 searchedAt=0 pauser=none askedTerm=0 settledTerm=0
+  dueHeight=0 dueAt=$now includedAt=$now countedAt=0 searchedAt=0 askedTerm=0 settledTerm=0 hasIncluded=0 republishedAt=-999 pausedUntil=0
+  submittedHeaders=0 headersAt=$now submittedBoth=0 bothAt=$now dueSince=$now lastLag=999 readAllAt=-999 budgetTerm=0
   { read -r heals height < "$volatile/heals"; } 2>/dev/null
   healedAt=${height:-0}
-  rm -f "$volatile"/{cause,da-blobs-*}
+  rm -f "$volatile"/{cause,search,da-blobs-*}
+  end_da_pause
 }
 
 # The clock of a block runs from the moment at which both its header and its data count as submitted.
@@ -21,35 +23,51 @@ observe_counters() {
     ask_counter last-submitted-data-height || return
   due=$((number < submittedHeaders ? number : submittedHeaders))
   # The node rests for its batch delay after each submission.
-  isDaIdle=$((submittedHeaders >= stored || submittedHeaders > headersBefore && now - countedAt <= 1)) countedAt=$now
-  ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0
+  isDaIdle=$((submittedHeaders >= stored || submittedHeaders > headersBefore && now - countedAt <= 1))
+  ((submittedHeaders == headersBefore)) || headersAt=$now
+  ((due == submittedBoth)) || submittedBoth=$due bothAt=$now
+  ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0 hasIncluded=$((countedAt > 0))
+  countedAt=$now
   ((heals == 0 || included <= healedAt)) || { heals=0 && rm -f "$volatile/heals"; }
   ((included >= dueHeight)) || return 0
-  hasReadDa=$((dueHeight > 0)) dueHeight=$((due < stored ? due : stored)) dueAt=$now
+  # One long wait is a fault, and not the pace of DA.
+  ((before >= dueHeight)) || readLag=$((now - dueSince < lastLag ? now - dueSince : lastLag)) lastLag=$((now - dueSince))
+  hasReadDa=$((dueHeight > 0)) dueHeight=$((due < stored ? due : stored)) dueAt=$now dueSince=$bothAt
 }
 
 observe_cause() {
-  local height='' found=unknown place=''
-  if ((now - searchedAt >= (lateAge > 120 ? 60 : daBlock))) && every 0 search_da "$included" $((heals > 1)); then searchedAt=$now; fi
+  local height='' found=unknown place='' of=''
+  if ((now - searchedAt >= (lateAge > 120 ? 60 : daBlock))) && every 0 search_da "$included" $((heals > 1)) "$hasIncluded"; then searchedAt=$now; fi
   { read -r height found place < "$volatile/cause"; } 2>/dev/null
   [ "$height" = "$included" ] || found=unknown
   [ "$found" = "$cause" ] || cause=$found causeAt=$now
-  causeAge=$((now - ${causeAt:-$now}))
+  causeAge=$((now - ${causeAt:-$now})) republishAge=$((now - republishedAt))
   [ "$cause" != repeated ] || note repeated "$now $((included + 1)) $place"
+  number_in "$volatile/walk" && walkTime=$number
+  { read -r of publications _ < "$volatile/copies"; } 2>/dev/null
+  [ "$of" = "$included" ] || publications=0
 }
 
 observe_finality() {
-  if [ -e "/proc/$pauser" ]; then isDaPaused=1; else isDaPaused=0 pauser=none; fi
+  if [ -e "/run/$pauseName" ]; then isDaPaused=1; else isDaPaused=$((now < pausedUntil)); fi
   lasts pausedAge "$isDaPaused"
   # Only a member that takes blocks learns what is submitted. A new copy needs time to be read.
   if ((!isLive || quiet > 0 || idle > rest + 5)) || is_running submit_copies; then dueAt=$now includedAt=$now
   elif ((isNewSecond && now - countedAt >= 2)) || { [ "$role" = leader ] && is_finality_stuck; }; then observe_counters; fi
-  lateAge=$((included < dueHeight ? now - dueAt : 0)) finalIdle=$((now - includedAt))
+  lateAge=$((included < dueHeight ? now - dueAt : 0)) finalIdle=$((now - includedAt)) headersAge=$((now - headersAt))
   # A member that has met a repeated header would be stuck as the leader too.
-  if ((lateAge > finalWait)) || [ "$cause" = repeated ]; then hasReadDa=0; fi
-  ((isNewSecond)) && [ "$role" = follower ] || return 0
-  if ((!isNewTerm && lateAge > 0 && finalIdle > finalWait)) && ask_raft "$raftHost/$raftPort"; then askedTerm=$itsTerm isNewTerm=$((itsTerm != settledTerm)); fi
-  if is_finality_stuck || may_have_met_repeats; then observe_cause; fi
+  if is_finality_late || [ "$cause" = repeated ]; then hasReadDa=0; fi
+  hasReadAll=0
+  if [ "$role" = follower ]; then
+    if has_read_all; then hasReadAll=1 readAllAt=$now; fi
+    wasElectedUnread=$((now - readAllAt > 10))
+  fi
+  ((isNewSecond)) || return 0
+  if [ "$role" = follower ]; then
+    if ((lateAge > 0 && finalIdle > finalWait || behindAge > 5)) && ask_raft "$raftHost/$raftPort"; then askedTerm=$itsTerm isNewTerm=$((itsTerm != settledTerm)); fi
+    if is_finality_stuck || may_have_met_repeats; then observe_cause; fi
+  fi
+  observe_budget
 }
 
 # A cure that does not help doubles the patience.
@@ -58,22 +76,26 @@ count_heal() {
   note heals "$heals $healedAt"
 }
 
-republish() { every 0 submit_copies "$included" $((heals / 2)) && count_heal; }
+republish() { ! is_running search_da && every 0 submit_copies "$included" $((heals > 1)) && cause=unknown republishedAt=$now republishAge=0; }
 
 # A clean stop keeps what the node has read, and its next start reads the rest of DA again.
 end_unread() {
   lower_da_start
+  spend_remedy
   count_heal && end 10
 }
 
-# Without a pause the hand-over still works more often than not.
+# Without a pause the hand-over still works more often than not. But the next leader may be stuck again, so no fault explains that one.
 pause_da() {
   read_node_environment
-  begin_da_pause || { sleep "$daPauseMax" & pauser=$!; }
+  if begin_da_pause; then isPauseReal=1 && spend_remedy
+  elif has_budget; then isPauseReal=0 pausedUntil=$((now + daPauseMax)) && record_remedy 0
+  else record_remedy 1; fi
 }
 
 resume_da() {
-  kill "$pauser" 2>/dev/null
+  end_da_pause
+  pausedUntil=0
   count_heal
 }
 
@@ -94,7 +116,7 @@ hand_over_for_finality() {
   local blocks
   if [ "$state" = own ]; then holdsUsers=1 && keep_filter && seal; fi
   survey_at_once ${#peers[@]}
-  if (($(grep -c . <<< "$survey") >= quorum)) && [[ $'\n'$survey =~ $'\n'2\ [0-9]+\ [0-9]+\ ([^$'\n']+) ]]; then
+  if (($(grep -c . <<< "$survey") >= quorum)) && [[ $(sort -r <<< "$survey") =~ ^[$((2 + isPauseReal))3]\ [0-9]+\ [0-9]+\ ([^$'\n']+) ]]; then
     echo "${BASH_REMATCH[1]}" > "$volatile/successor"
     say "This member was elected before it had read DA, so its DA-included height stays at $included. It gives the lead to a member that has read DA."
     hand_over

@@ -33,7 +33,7 @@ ask_height() {
   ask /evnode.v1.StoreService/GetState '{}' || return 1
   blockTime=
   [[ ! $answer =~ \"lastBlockTime\":\ *\"([^\"]+) ]] || blockTime=${BASH_REMATCH[1]}
-  if [[ $answer =~ \"lastBlockHeight\":\ *\"([1-9][0-9]*)\" ]]; then stored=${BASH_REMATCH[1]}
+  if [[ $answer =~ \"lastBlockHeight\":\ *\"([1-9][0-9]{0,17})\" ]]; then stored=${BASH_REMATCH[1]}
   elif [[ $answer == HTTP/1.?' 200'* || $answer == *'not found'* ]]; then stored=0
   else return 1; fi
 }

@@ -44,7 +44,7 @@ probe_disk() {
 # Any answer will do. curl exits 7, 28, 52 or 56 without one.
 probe_client() {
   curl -q -s -g -m 3 -o /dev/null --proto =http,https -H 'Content-Type: application/json' \
-    -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' -K - <<< "url = \"${setting[evm.eth-url]:-http://localhost:8545}\""
+    -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' -K - < <(curl_option url "${setting[evm.eth-url]:-http://localhost:8545}")
   case $? in 0) note client ok ;; 7 | 28 | 52 | 56) note client bad ;; *) note client unknown ;; esac
 }
 
@@ -110,11 +110,11 @@ observe_term() {
 observe_peers() {
   local isFit index ownIndex=${lastEntry%% *}
   every $((idle > 60 ? 5 : 2)) probe_peers
-  voters=0 fitPeers=0 finalPeers=0 shorterPeers=0
+  voters=0 fitPeers=0 finalPeers=0 readPeers=0 shorterPeers=0
   [ -e "$volatile/peers" ] || return 0
   while read -r isFit index _; do
     # While blocks come, a peer with a much shorter log is one that the leader does not reach.
-    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && voters=$((voters + 1)) fitPeers=$((fitPeers + (isFit > 0))) finalPeers=$((finalPeers + (isFit > 1)))
+    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && ((voters++, fitPeers += isFit > 0, finalPeers += isFit > 1, readPeers += isFit > 2))
     shorterPeers=$((shorterPeers + (isFit && index < ${ownIndex:-0})))
   done < "$volatile/peers"
   printf -v number '%(%s)T' -1
@@ -126,7 +126,8 @@ observe_needs() {
   [ "$hold" != none ] || ((idle < 2)) || pause=2
   ((idle < 2)) && [ "$disk" != bad ] || every "$pause" probe_disk
   [ "$state" = own ] || every $((idle == 1 || idle == 2 ? 1 : pause)) probe_client
-  ((isDaPaused)) || every 10 probe_da
+  # A pause also refuses the guard where the node runs as root.
+  [[ -e /run/$pauseName || -e /run/$pauseName-stop ]] || every 10 probe_da
   for need in disk client da; do { read -r "${need?}" < "$volatile/$need"; } 2>/dev/null; done
   if is_running probe_disk && ((now - ${jobAt[probe_disk]:-0} > 4)); then disk=bad; fi
 }
@@ -189,7 +190,7 @@ observe_each_second() {
   if ((!isCalm)); then observe_trouble
   elif is_finality_late; then observe_log_and_peers
   else
-    voters=0 fitPeers=0 finalPeers=0
+    voters=0 fitPeers=0 finalPeers=0 readPeers=0
     [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"
   fi
   exists isCompared compared

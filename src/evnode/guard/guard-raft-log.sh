@@ -33,7 +33,7 @@ raft_entries() {
       kind = byte(at + 5)
       at += 6 + (kind == 196 || kind == 217 ? 1 : kind == 197 || kind == 218 ? 2 : kind == 198 || kind == 219 ? 4 : 0)
       if (byte(at) != 8) fail()
-      for (scale = 1; byte(++at) >= 128; scale *= 128) found += (byte(at) - 128) * scale
+      for (scale = 1; byte(++at) >= 128; scale *= 128) { if (scale > 1e14) fail(); found += (byte(at) - 128) * scale }
       return found + byte(at) * scale
     }
     function entry(key, value, end,   termBytes, block) {

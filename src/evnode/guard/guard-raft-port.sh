@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # What the guard tells the Raft ports of its member and of the others (node.md: Raft wire). A port is HOST/PORT.
 
-# The filter of a member that should not lead refuses a request with either sender. One that has not read DA refuses the second.
-fitQuestion=evha-fit finalQuestion=evha-fit-da
+# The filter of a member that should not lead refuses a request with any of these senders. One whose included height is late
+# refuses the last two, and one that has not read all that is submitted refuses the last.
+fitQuestion=evha-fit finalQuestion=evha-fit-da readQuestion=evha-fit-da-all
 packedNumber='([0-7].|cc..|cd....|ce.{8}|cf.{16})'
 
 # packed NUMBER: prints its msgpack in hex.
@@ -49,12 +50,15 @@ lead_own_member() { ask_raft "$raftHost/$raftPort" && raft_request "$raftHost/$r
 # start_election PORT: that member stands at once, and the others vote although they know a leader.
 start_election() { raft_request "$1" 3 evha-guard; }
 
-# Prints `IS_FIT LAST_INDEX TERM PORT` for each peer, as the answers come. IS_FIT is 1 for a peer that could lead, and 2 if it has also read DA.
+# Prints `IS_FIT LAST_INDEX TERM PORT` for each peer, as the answers come. IS_FIT counts the questions that the peer does not refuse.
 survey_peers() {
-  local peer isFit=2
+  local peer isFit began=$SECONDS questions=(evha-guard "$fitQuestion" "$finalQuestion" "$readQuestion")
   for peer in "${peers[@]}"; do
-    { { ask_raft "$peer" "$finalQuestion" || { isFit=1 && ask_raft "$peer" "$fitQuestion"; } || { isFit=0 && ask_raft "$peer"; }; } &&
-      echo "$isFit $itsLastIndex $itsTerm $peer"; } &
+    for isFit in 3 2 1 0; do
+      # A refusal comes at once. A peer that has kept silent gets only the last question.
+      ((isFit == 0 || SECONDS - began < 2)) || continue
+      if ask_raft "$peer" "${questions[isFit]}"; then echo "$isFit $itsLastIndex $itsTerm $peer" && break; fi
+    done &
   done
   wait
 }

@@ -2,10 +2,13 @@
 # A reader of DA forgets a header that it meets twice before the block's data, and includes no block from there on (node.md: DA-included height).
 # One more copy, together with the data, frees every reader: the members, and other people's full nodes. The copies are DA's own; nothing is signed.
 . guard-da.sh
+. guard-budget.sh
+. guard-settings.sh
 . atomic-write.sh
 
-# The data of a block may lie so many DA heights below the header of the block before it. One search reads so many heights at most.
-dataAheadMax=10 searchMax=20000
+# The data of a block may lie so many DA heights below the header of the block before it. One call reads so many heights at most,
+# and remembers so many blocks.
+dataAheadMax=10 searchMax=20000 blocksAheadMax=4096
 # An earlier submission is looked for among so many blocks, and so many DA heights.
 blocksBackMax=4096 heightsBackMax=200
 # The node's own limit for one submission, in base64.
@@ -45,11 +48,10 @@ lower_to_earlier_headers() {
   ((number == 0 || number >= place)) || place=$((number > place - heightsBackMax ? number : place - heightsBackMax))
 }
 
-# search_da INCLUDED IS_SUSPECT: notes that judgement. It reads from the place of the last included block, and one round past the next block.
-search_da() {
-  local first last place=0 kind seen='' judged=missing before=missing
-  read_node_environment
-  ask_chain && ask_da_head || return
+# Sets $place to the DA height of the last included block, or a little lower.
+find_place() {
+  local kind
+  place=0
   for kind in h d; do
     ask_counter "rhb/$1/$kind" || return
     ((place > 0 && place < number)) || place=$number
@@ -57,76 +59,130 @@ search_da() {
   lower_to_earlier_headers "$1" || return
   # A member that has included nothing has no place yet.
   ((place > 0)) || place=$((daHead - searchMax))
+  place=$((place > dataAheadMax ? place - dataAheadMax : 1))
+}
+
+# read_on INCLUDED: reads DA up to its head. The file `search` keeps the place: its first line is `INCLUDED BEGIN NEXT` with two DA heights,
+# and the others are those of list_blobs. The blobs of the next block are verified; those of later ones only before they are published.
+read_on() {
+  local file=$volatile/search of='' first until last places verified
+  { read -r of place first < "$file"; } 2>/dev/null
+  if [ "$of" != "$1" ]; then find_place "$1" && first=$place && echo "$1 $place $first" > "$file" || return; fi
   begin_rounds
-  for ((first = place > dataAheadMax ? place - dataAheadMax : 1; first <= daHead && first < place + searchMax; )); do
-    [[ $before == missing* ]] || break
-    may_read_on || return
+  for ((until = first + searchMax; first <= daHead; )); do
+    ((first < until)) && may_read_on || return
     last=$((first + roundHeights > daHead ? daHead : first + roundHeights - 1))
     read_round "$first" "$last" "$1" "$allSpaces" || continue
-    seen+=$'\n'$(sort -n <<< "$blobs") first=$((last + 1)) before=$judged
-    judged=$(judge_copies "$1" "$2" <<< "$seen")
+    mapfile -t places < <(awk -v block=$(($1 + 1)) '$3 == block && !seen[$1]++ { print $1 }' <<< "$blobs")
+    verified=$(set -o pipefail; authentic_blobs $(($1 + 1)) "${places[@]}" | cut -d ' ' -f 1-3) || return
+    first=$((last + 1))
+    {
+      echo "$1 $place $first" && tail -n +2 "$file" &&
+        { echo "$verified" && awk -v low=$(($1 + 1)) -v high=$(($1 + blocksAheadMax)) '$3 > low && $3 <= high' <<< "$blobs"; } | sort -n | awk NF
+    } > "$file.new" && mv -f "$file.new" "$file" || return
   done
+}
+
+# A node reads DA one height after the other, and does not say where it is. note_walk INCLUDED HAS_INCLUDED notes the seconds that it
+# may need to reach the next block: from its last included block, or from its DA start height until it has included one.
+note_walk() {
+  local from=$place to began ended
+  to=$(awk -v block=$(($1 + 1)) 'NR > 1 && $3 == block { to = $1 } END { print to + 0 }' "$volatile/search")
+  (($2)) || { read_da_start && ((start > from)); } || from=$start
+  read -r began _ < /proc/uptime
+  read_piece $((to > pieceHeights ? to - pieceHeights + 1 : 1)) "$to" "$1" "$allSpaces" > /dev/null || return
+  read -r ended _ < /proc/uptime
+  # The node asks for each namespace by itself, and gets twice the time that it should need.
+  note walk $((to > from ? (to - from) * 4 * (10#${ended/./} - 10#${began/./}) / pieceHeights / 100 : 0))
+}
+
+# search_da INCLUDED IS_SUSPECT [HAS_INCLUDED]: notes the judgement of judge_copies, once it has read DA up to its head.
+search_da() {
+  local place start judged=''
+  read_node_environment
+  ask_chain && ask_da_head || return
+  read_on "$1" && judged=$(tail -n +2 "$volatile/search" | judge_copies "$1" "$2")
+  forget_blobs
+  [ -n "$judged" ] && { [[ $judged != unread* ]] || note_walk "$1" "${3:-1}"; } || return
   printf '%s %s\n' "$1" "$judged" > "$volatile/cause.new" && mv -f "$volatile/cause.new" "$volatile/cause"
+}
+
+# Sets $start to the DA height at which the member's next process begins; 0 where the node chooses it.
+# The file is that of keep-da-start.sh; republish.test.ts compares this path with the one that the unit reads.
+read_da_start() {
+  start=''
+  { IFS='=' read -r _ start < "${kept%/*}/da/start-height"; } 2>/dev/null
+  [[ $start =~ ^[1-9][0-9]{0,17}$ ]] || start=0
 }
 
 # A restart does not help a node whose DA start height lies above a block that it has not included. That happens after a rollback of
 # its store, or if the height was noted while the member was behind (docs/dev/decisions/0012).
 lower_da_start() {
-  # The file of keep-da-start.sh; republish.test.ts compares this path with the one that the unit reads.
-  local file=${kept%/*}/da/start-height found='' place='' start=''
-  { read -r _ found place < "$volatile/cause" && IFS='=' read -r _ start < "$file"; } 2>/dev/null
-  [[ $found == unread && $start =~ ^[1-9][0-9]{0,17}$ ]] && ((start > place)) || return 0
-  write_atomic "$file" "EVHA_DA_START=$place" &&
+  local found='' place='' start
+  { read -r _ found place < "$volatile/cause"; } 2>/dev/null
+  [ "$found" = unread ] && read_da_start && ((start > place)) || return 0
+  write_atomic "${kept%/*}/da/start-height" "EVHA_DA_START=$place" &&
     say "This member read DA from height $start, and a block that it has not included lies at $place. Its next start reads DA from there."
 }
 
-# Prints the options of a submission as JSON: who signs it, and who pays. The DA node chooses the price.
+# Prints the node's own options of a submission as JSON: who signs it, who pays, and the limits of its price.
 submit_options() {
-  local text name options=''
-  text=$(tr '\0' '\n' < "/proc/$pid/cmdline" && grep -v '^ *#' "$home/config/evnode.yaml")
-  if [[ $text =~ signing_addresses[^a-z]+([a-z]+1[a-z0-9]{38,}) ]]; then text="signer_address: ${BASH_REMATCH[1]} $text"; fi
+  local text name options='' is='[\\"[:space:]]*:[\\"[:space:]]*'
+  text=$(tr '\0' '\n' < "/proc/$pid/cmdline" && print_config | grep -v '^ *#')
+  if [[ $text =~ signing_addresses[^a-z]+([a-z]+1[a-z0-9]{38,}) ]]; then text="\"signer_address: ${BASH_REMATCH[1]} $text"; fi
   for name in signer_address key_name fee_granter_address; do
-    [[ ! $text =~ ${name}[\\\"\ ]*:[\\\"\ ]*([-_.A-Za-z0-9]+) ]] || options+=,\"$name\":\"${BASH_REMATCH[1]}\"
+    [[ ! $text =~ \"$name$is([-_.A-Za-z0-9]+) ]] || options+=,\"$name\":\"${BASH_REMATCH[1]}\"
+  done
+  for name in gas_price is_gas_price_set max_gas_price gas tx_priority; do
+    [[ ! $text =~ \"$name$is(true|false|(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?) ]] || options+=,\"$name\":${BASH_REMATCH[1]}
   done
   echo "{${options#,}}"
 }
 
-# collect_copies INCLUDED BYTES: sets $copies to the data and headers of the repeated blocks as JSON, as many as fit, and $lastCopied.
+# collect_copies BYTES IS_SUSPECT: sets $copies to the data and headers of the repeated blocks as JSON, as many as fit, and $lastCopied.
 collect_copies() {
-  local block places at kind json header data file=$volatile/da-blobs
+  local block places kind json header data file=$volatile/da-blobs-$blobsOwner-verified
   copies='' lastCopied=0
   while read -r block places; do
     header='' data=''
-    for at in $places; do
-      [ -e "$file-$at" ] || read_piece "$at" "$at" "$1" "$allSpaces" full > "$file-$at" || return
-      # Bash reads a pipe byte by byte, and a file in blocks.
-      grep -E "^[0-9]+ [a-z]+ $block " "$file-$at" > "$file-of-block"
-      while read -r _ kind _ json; do
-        if [ "$kind" = data ]; then [ -n "$data" ] || is_forged "$json" "$chainKey" || data=,$json
-        else [ -n "$header" ] || is_forged "$json" "$chainKey" || header=,$json; fi
-      done < "$file-of-block"
-    done
+    # shellcheck disable=SC2046 # These are numbers.
+    authentic_blobs "$block" $(tr ' ' '\n' <<< "$places" | sort -nu) > "$file" || return
+    [[ $(cut -d ' ' -f 1-3 "$file" | judge_copies $((block - 1)) "$2") == repeated* ]] || continue
+    while read -r _ kind _ json; do
+      is_plain_blob "$json" || continue
+      if [ "$kind" = data ]; then : "${data:=,$json}"; else : "${header:=,$json}"; fi
+    done < "$file"
     [ -n "$header" ] || continue
-    ((lastCopied == 0 || ${#copies} + ${#data} + ${#header} <= $2)) || break
+    ((lastCopied == 0 || ${#copies} + ${#data} + ${#header} <= $1)) || break
     copies+=$data$header lastCopied=$block
   done < <(tail -n +2 "$volatile/cause" | sort -n)
 }
 
-# submit_copies INCLUDED TRIES: each failed try halves the size, because a DA may take less than the node assumes.
+# submit_copies INCLUDED IS_SUSPECT. The note `copies` has that block, its publications, and how often DA found them too large.
+# A refusal costs nothing, so it counts neither as a publication nor against the budget.
 submit_copies() {
-  local copies lastCopied body=$volatile/da-blobs-submission
-  read_node_environment
-  ask_chain && collect_copies "$1" $((submissionMax >> $2))
-  daAnswer='DA did not give the blobs'
-  if [ -n "${copies:-}" ]; then
-    printf '{"jsonrpc":"2.0","id":1,"method":"blob.Submit","params":[[%s],%s]}' "${copies#,}" "$(submit_options)" > "$body"
-    daAnswer=$(daWait=120 da_options | curl -q -s -H Expect: --data-binary "@$body" -K -)
-  fi
-  rm -f "$volatile"/{cause,da-blobs-*}
-  if [[ $daAnswer =~ \"result\":([1-9][0-9]*) ]]; then
+  local copies lastCopied body code=0 of='' count halved
+  { read -r of count halved < "$volatile/copies"; } 2>/dev/null
+  [ "$of" = "$1" ] || count=0 halved=0
+  # Another guard may have published them since the last search.
+  search_da "$1" "$2" && grep -q "^$1 repeated" "$volatile/cause" && collect_copies $((submissionMax >> halved)) "$2"
+  rm -f "$volatile/cause"
+  [ -n "${copies:-}" ] || { [ -z "${blobsOwner:-}" ] || forget_blobs; return; }
+  body=$volatile/da-blobs-$blobsOwner-submission
+  printf '{"jsonrpc":"2.0","id":1,"method":"blob.Submit","params":[[%s],%s]}' "${copies#,}" "$(submit_options)" > "$body"
+  spend_remedy
+  note copies "$1 $((count + 1)) $halved"
+  daAnswer=$(set -o pipefail; daWait=120 da_options | curl -q -s -i -H Expect: --data-binary "@$body" -K - | tail -c 2000) || code=$?
+  forget_blobs
+  if [[ $daAnswer =~ \"result\":([1-9][0-9]{0,17}) ]]; then
     say "The headers of the blocks $(($1 + 1)) to $lastCopied were on DA twice before their data, which stops finality on every node. The guard has published them again, at DA height ${BASH_REMATCH[1]}."
     note republished $(($1 + 1))
-  else
-    say "The header of block $(($1 + 1)) is on DA twice before its data. The guard could not publish it again: ${daAnswer:0:200}"
+    return
   fi
+  if [[ ${daAnswer,,} =~ too\ (large|big)|size|^http/[0-9.]+\ 413 ]] && ((halved < 10)); then halved=$((halved + 1)); fi
+  # After a timeout DA may still publish them.
+  if ((code == 7)) || [[ $daAnswer =~ \"error\"|^HTTP/[0-9.]+\ 4 && ! $daAnswer =~ timed\ out|deadline|mempool ]]; then refund_remedy; else count=$((count + 1)); fi
+  note copies "$1 $count $halved"
+  daAnswer=${daAnswer##*$'\r\n\r\n'}
+  log_for_member "The header of block $(($1 + 1)) is on DA twice before its data. The guard could not publish it again: ${daAnswer:0:200}"
 }

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # The member's settings: evnode.yaml, and over it the flags of the process $pid.
+. no-links.sh
 
 declare -A setting
 
@@ -8,6 +9,9 @@ read_main_pid() {
   { read -r pid && read -r invocation; } < <(systemctl show "$unit" --property=MainPID,InvocationID | sort -r | cut -d = -f 2)
   : "${pid:=0}"
 }
+
+# A link of the node's user must not give root another user's file, such as the DA token of another chain.
+print_config() { ([ -f "$home/config/evnode.yaml" ] && open_file "$home/config/evnode.yaml" && head -c 1000000 <&7) 2>/dev/null; }
 
 # Prints `SECTION.KEY VALUE`; a later line wins.
 list_settings() {
@@ -24,17 +28,17 @@ list_settings() {
     }
     key != "" && !/^-/ { print key, $0 }
     { key = "" }
-    sub(/^--((evnode|rollkit)[.])?/, "") { if (sub(/=/, " ")) print; else print key = $0, "true" }' "$home/config/evnode.yaml" isFlag=1 -
+    sub(/^--((evnode|rollkit)[.])?/, "") { if (sub(/=/, " ")) print; else print key = $0, "true" }' <(print_config) isFlag=1 -
 }
 
-# Whole seconds of a duration of Go, rounded up.
+# Whole seconds of a duration of Go, rounded up; a day at most.
 seconds_of() {
-  awk -v text="$1" 'BEGIN {
-    for (; match(text, /^[0-9.]+[a-z]+/); text = substr(text, RLENGTH + 1)) {
+  TEXT=$1 awk 'BEGIN {
+    for (text = ENVIRON["TEXT"]; match(text, /^[0-9.]+[a-z]+/); text = substr(text, RLENGTH + 1)) {
       part = substr(text, 1, RLENGTH)
       sum += (part + 0) * (part ~ /h$/ ? 3600 : part ~ /m$/ ? 60 : part ~ /[0-9.]s$/ ? 1 : part ~ /ms$/ ? 0.001 : 0)
     }
-    printf "%d\n", sum + 0.999
+    printf "%d\n", sum "" ~ /^[0-9.]*$/ && sum < 86400 ? sum + 0.999 : 86400
   }'
 }
 

@@ -7,10 +7,11 @@
 failuresMax=5
 
 # Sets $said to the output of the node's `rollback`. A database may need a second try after a crash (node.md: Database files).
+# Only the unit names the user, because the node's user chooses whose files its home leads to.
 node_rollback() {
   local owner
-  owner=$(stat -L -c %U -- "$home/config/evnode.yaml")
-  [ "$(stat -L -c %U -- "$home/data")" = root ] || owner=$(stat -L -c %U -- "$home/data")
+  said='the user of its unit is unknown'
+  owner=$(systemctl show "$unit" --property=User --value) && owner=$(id -nu -- "${owner:-root}") || return
   for _ in 1 2 3; do
     said=$(timeout 120 runuser -u "$owner" -- "$binary" rollback --home "$home" "$@" 2>&1 < /dev/null) && return 0
     [[ $said == *'while opening memtables'* ]] || return 1

@@ -15,7 +15,7 @@ tick() {
 
 # A firewall that is loaded again may have taken the rules away, or brought old ones back.
 keep_filter() {
-  local wanted="$hold $abstains $isUnfit $hasReadDa $isCutOff $holdsUsers $admitted"
+  local wanted="$hold $abstains $isUnfit $hasReadDa $hasReadAll $isCutOff $holdsUsers $admitted"
   if [ "$wanted" != "$filter" ]; then set_rules || exit 1
   elif ((now - filteredAt >= 10)); then install_filter && filteredAt=$now || exit 1; fi
   filter=$wanted
@@ -23,7 +23,7 @@ keep_filter() {
 
 keep_notes() {
   note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--}"
-  note finality "$finalIdle $heals"
+  note finality "$finalIdle $heals $spent $remedies"
   ((stored > noted)) || return 0
   note highest "$highest"
   # A wrong state ends the node at the next block that it takes.
@@ -53,7 +53,7 @@ rewind_if_ordered() {
   until rewind_client "$height"; do
     if ((rewound > 0)); then
       say "This member's execution client did not give up block $rewound. If the member stays out, type on the workstation: evha repair RUNBOOK NODE"
-      echo "evha: its last answer: ${answer:0:300}"
+      printable "evha: its last answer: ${answer:0:300}"
     fi
     tick 0.5
     note status "$now 0 starts"
@@ -61,7 +61,7 @@ rewind_if_ordered() {
     ((now >= until)) || continue
     make_engine_token || answer='the JWT secret cannot be read'
     : "${answer:=the Engine API does not answer}"
-    echo "evha: The guard cannot compare this member's execution client with its store, and tries again at the next start: ${answer:0:300}"
+    printable "evha: The guard cannot compare this member's execution client with its store, and tries again at the next start: ${answer:0:300}"
     return 0
   done
   rm -f "$volatile/rewind"
@@ -114,6 +114,7 @@ watch() {
 
 # Without its guard a member neither signs anew nor stands for election.
 after() {
+  end_da_pause
   read_settings
   [ ! -e "$volatile/allowed" ] || hold=none
   # The next process has its filter from `before`, which waits for this.

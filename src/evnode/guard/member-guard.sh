@@ -8,8 +8,9 @@
 set -u
 verb=$1
 # The values are in a file, because a search for the node's processes must not find the guard's.
-IFS=$'\n' read -r -d '' unit binary home state raftDir raftHost raftPort rpcHost rpcPort kept volatile singlePermit dropIn < "${0%.sh}.values"
+IFS=$'\n' read -r -d '' unit binary home state raftDir raftHost raftPort rpcHost rpcPort kept volatile singlePermit dropIn remedies < "${0%.sh}.values"
 [ -n "${dropIn:-}" ] || exit 1
+: "${remedies:=on}"
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-settings.sh
 . guard-filter.sh
@@ -17,7 +18,7 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-watch.sh
 # holdDropInNames.recover in permit.ts
 recovery=93-evha-recover.conf
-hold=all abstains=1 isUnfit=1 hasReadDa=0 isCutOff=0 holdsUsers=0 peers=()
+hold=all abstains=1 isUnfit=1 hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 peers=()
 
 [ "$verb" != try_da ] || { try_da; exit; }
 # `before` has just done more than that.

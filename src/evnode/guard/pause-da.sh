@@ -1,11 +1,14 @@
 #!/bin/bash
-# Before evha stops a producer: keeps it from submitting to DA until its process has ended. It needs no guard, and fails where it cannot.
+# Before evha stops a producer: `begin` keeps it from submitting to DA until its process has ended, and `end` lets it submit again.
+# It needs no guard, and fails where it cannot.
 set -u
-unit=$1 binary=$2 home=$3 raftHost=$4 raftPort=$5
+task=$1 unit=$2 binary=$3 home=$4 raftHost=$5 raftPort=$6
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-settings.sh
 . guard-filter.sh
 . guard-pause-da.sh
+pauseName+=-stop
+[ "$task" = begin ] || { end_da_pause; exit; }
 read_main_pid
 # The hosts of the embedded lab have no real units, and no filter of their own.
 grep -qF -- "/$unit" "/proc/$pid/cgroup" || exit 1

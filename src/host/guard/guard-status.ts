@@ -26,6 +26,8 @@ export interface GuardStatus {
   readonly proofFor: string
   /** The guard watches finality, and has not given up on a DA-included height that stays. */
   readonly healsFinality: boolean
+  /** It has used all the remedies that it may use in an hour without a new fault. */
+  readonly isBudgetSpent: boolean
   /** What keeps its comparison with DA from believing DA; else ''. */
   readonly daLack: string
   /** The last header that it has found on DA twice before its data. */
@@ -46,6 +48,7 @@ const noteMax = 400
 /** A guard has healed a DA-included height within this time, and with so many tries. */
 export const healsWithinMs = 180_000
 const healsMax = 3
+export const remediesMax = 3
 
 export async function guardStatusOn(context: CommonContext, host: Host): Promise<GuardStatus> {
   const { kept, volatile } = guardFiles(host.spec)
@@ -67,7 +70,10 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     1_000 * (Number.parseInt(value('uptime'), 10) - Number.parseInt(seconds, 10))
   const silentMs = msSince(atSeconds)
   const onDa = Number(value('on-da')) || 0
-  const [finalIdle = Number.NaN, heals = 0] = value('finality').split(' ').map(parseFloat)
+  const finality = value('finality').split(' ')
+  const [finalIdle = Number.NaN, heals = 0, spent = 0] = finality.map(parseFloat)
+  const isBudgetSpent = spent >= remediesMax
+  const mayHeal = !isBudgetSpent && finality[3] !== 'off' && heals < healsMax
   const [repeatedAt = '', block, daHeight] = value('repeated').split(' ')
   const repeated = {
     block: Number(block),
@@ -86,7 +92,8 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     said: value('said'),
     proof: value('proof'),
     proofFor: value('proof-for'),
-    healsFinality: silentMs <= guardSilenceMaxMs && 1_000 * finalIdle < healsWithinMs && heals < healsMax,
+    healsFinality: silentMs <= guardSilenceMaxMs && 1_000 * finalIdle < healsWithinMs && mayHeal,
+    isBudgetSpent,
     daLack: value('da-lack'),
     repeated: Number.isNaN(repeated.agoMs) ? null : repeated,
   }

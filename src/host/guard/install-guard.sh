@@ -14,6 +14,8 @@ for unit in "$member" "$guard" $([ -z "$hasClient" ] || client_units); do exempt
 for tool in iptables curl; do
   command -v "$tool" >/dev/null || install_packages "$tool"
 done
+# The guard can do without it until a blob must be verified, and `check` names that.
+command -v openssl >/dev/null || install_packages openssl || :
 if has "$program" "$programText" && has "$values" "$valuesText" && has "$unitFile" "$unitText" && has "$dropIn" "$dropInText"; then
   systemctl start "$guard"
   exit 0

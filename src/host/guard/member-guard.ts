@@ -38,6 +38,7 @@ function guardTexts(spec: NodeSpec) {
     ...[spec.unit, spec.binary, spec.home, spec.db === evmDatabase ? 'client' : 'own', spec.raftDir],
     ...[asRaftSendsIt(spec.address), spec.raftPort, spec.rpc.host, spec.rpc.port],
     ...[kept, volatile, `${permitDirs(spec).durable}/single`, dropIn],
+    ...(spec.remedies === false ? ['off'] : []),
   ]
   const call = (verb: string) => `/bin/bash ${execQuote(program)} ${verb}`
   return {
@@ -162,19 +163,20 @@ export const holdBarriers =
       raftDir,
     ])
 
-/** For a producer that is about to stop. It exits 0 when the node cannot reach DA any more; that ends with its process, or after a minute. */
-export const pauseDa = ({ unit, binary, home, address, raftPort }: NodeSpec): Command =>
-  changes('keep the producer from submitting to DA until it has stopped', [
-    'bash',
-    '-c',
-    withLibraries('. pause-da.sh'),
-    'bash',
-    unit,
-    binary,
-    home,
-    asRaftSendsIt(address),
-    String(raftPort),
-  ])
+const pauseCommand = (what: string, task: 'begin' | 'end') => (spec: NodeSpec) =>
+  changes(
+    what,
+    [
+      'bash',
+      ...['-c', withLibraries('. pause-da.sh'), 'bash', task],
+      ...[spec.unit, spec.binary, spec.home, asRaftSendsIt(spec.address), String(spec.raftPort)],
+    ],
+    { timeoutMs: 30_000 },
+  )
+
+/** For a producer that is about to stop. It exits 0 when DA has refused the node's user; that ends with the node's process, or after a minute. */
+export const pauseDa = pauseCommand('keep the producer from submitting to DA until it has stopped', 'begin')
+export const resumeDa = pauseCommand('let the producer submit to DA again', 'end')
 
 /** systemd must read its units again afterwards. */
 export function removeGuard(spec: NodeSpec): Command {

@@ -1,6 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
-import { awaitMoment, pauseSubmissions } from '../../chain/da/before-stop.ts'
+import { awaitMoment, pauseSubmissions, resumingOnFailure } from '../../chain/da/before-stop.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { leaderAmong } from '../../chain/leader.ts'
 import { findVotingCluster } from '../../check/inspect/membership.ts'
@@ -119,6 +119,23 @@ const chooseNode: Step<'chooseNode', DrillFacts> = {
   },
 }
 
+async function strikeAtRest(context: StepContext<DrillFacts>) {
+  const host = nodeAtTurn(context)
+  const { by } = askedOf(context)
+  // A drill is planned, so it must not stop the finality of other people's full nodes.
+  const pause =
+    (await leaderAmong(context, [host])) === host ? await pauseSubmissions(context, host, true) : null
+  await countAnew(context)
+  if (pause !== null) await awaitMoment(context, pause.lastly)
+  const struckAtMs = context.now()
+  context.tell(`${host.spec.name}: ${ways[by]}`)
+  // A host that goes down or is cut off cannot answer.
+  const outcome = await host.remote.run(strike(host.spec, by), context.signal)
+  if (outcome.kind === 'finished' && outcome.exitCode !== 0 && !(await hasFailed(context)))
+    throw stuck(`${host.spec.name} did not fail: ${outcome.stderr.trim()}`)
+  return { struckAtMs }
+}
+
 const strikeNode: Step<'strikeNode', DrillFacts> = {
   name: 'strikeNode',
   plan: (context) => [`${nodeAtTurn(context).spec.name}: ${ways[askedOf(context).by]}`],
@@ -128,22 +145,7 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
     if (leader === nodeAtTurn(context).spec.name)
       await beforeLeaderLeaves(context, { members: context.nodes, leader }, true)
   },
-  apply: async (context) => {
-    const host = nodeAtTurn(context)
-    const { by } = askedOf(context)
-    // A drill is planned, so it must not stop the finality of other people's full nodes.
-    const pause =
-      (await leaderAmong(context, [host])) === host ? await pauseSubmissions(context, host, true) : null
-    await countAnew(context)
-    if (pause !== null) await awaitMoment(context, pause.lastly)
-    const struckAtMs = context.now()
-    context.tell(`${host.spec.name}: ${ways[by]}`)
-    // A host that goes down or is cut off cannot answer.
-    const outcome = await host.remote.run(strike(host.spec, by), context.signal)
-    if (outcome.kind === 'finished' && outcome.exitCode !== 0 && !(await hasFailed(context)))
-      throw stuck(`${host.spec.name} did not fail: ${outcome.stderr.trim()}`)
-    return { struckAtMs }
-  },
+  apply: (context) => resumingOnFailure(context, () => strikeAtRest(context)),
   verify: (context, measured) => {
     const { next, led } = fact(context, 'chooseNode')
     return Promise.resolve(

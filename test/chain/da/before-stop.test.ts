@@ -1,9 +1,15 @@
 // The moment at which evha stops a producer, against a model of the node's submissions in virtual time.
 import { expect, test } from 'vitest'
 import { withLibraries } from '../../../src/base/shell-files.ts'
-import { awaitMoment, type DaPause, pauseAtRest, pauseLastsMs } from '../../../src/chain/da/before-stop.ts'
+import {
+  awaitMoment,
+  type DaPause,
+  pauseAtRest,
+  pauseLastsMs,
+  resumingOnFailure,
+} from '../../../src/chain/da/before-stop.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
-import type { CommonContext } from '../../../src/step/step.ts'
+import type { NodesContext } from '../../../src/step/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { type Answer, recording } from '../../remote/recording.ts'
 
@@ -14,6 +20,8 @@ function producer(
   transactionCount: number,
   pause: Answer,
   takesMs = 7_000,
+  /** After so much of the pause a follower has included what was submitted. */
+  readsMs = 0,
 ) {
   let nowMs = beginMs
   let pausedAtMs = Number.NaN
@@ -23,9 +31,18 @@ function producer(
   const rpc = {
     state: () => ok({ lastBlockHeight: Math.floor(nowMs / 1_000) }),
     block: (height: number) => ok({ transactionCount, header: { timeNs: `${height}000000000` } }),
-    counter: (key: string) =>
-      ok(key === counterKeys.submitted ? confirmedAt(nowMs) : Math.floor(beginMs / 1_000) - 3),
+    counter: (key: string) => {
+      if (key === counterKeys.included) return ok(nowMs < pausedAtMs + readsMs ? 0 : confirmedAt(nowMs))
+      return ok(key === counterKeys.submitted ? confirmedAt(nowMs) : Math.floor(beginMs / 1_000) - 3)
+    },
   }
+  const tasks: unknown[] = []
+  const remote = recording('node-1', ({ argv }) => {
+    tasks.push(argv[4])
+    pausedAtMs = nowMs
+    return pause
+  })
+  const host = { spec: nodeIn('/d'), remote }
   const told: string[] = []
   const context = {
     tell: (text: string) => told.push(text),
@@ -35,17 +52,14 @@ function producer(
       nowMs += ms
     },
     rpc: () => rpc,
-    nodes: [],
-  } as unknown as CommonContext
-  const remote = recording('node-1', () => {
-    pausedAtMs = nowMs
-    return pause
-  })
+    nodes: [host, { spec: { ...host.spec, name: 'follower' }, remote: recording('follower', () => ({})) }],
+  } as unknown as NodesContext
   const config = { daBatchMs, daBlockTimeMs: 6_000, blockTimeMs: 1_000, lazyMode: false }
   return {
     context,
     told,
-    pause: (earlier?: DaPause) => pauseAtRest(context, { spec: nodeIn('/d'), remote }, config, true, earlier),
+    tasks,
+    pause: (earlier?: DaPause) => pauseAtRest(context, host, config, true, earlier),
     pausedAtMs: () => pausedAtMs,
     /** No header is under way now or in the next second. */
     restsAt: (ms: number) => ms % cycleMs >= takesMs && (ms % cycleMs) + 1_000 < cycleMs,
@@ -67,6 +81,26 @@ test.each([6_000, 60_000])(
     }
   },
 )
+
+test.each([
+  [20_000, 20_000],
+  [Number.POSITIVE_INFINITY, 35_000],
+])('a follower that needs %d ms to read DA gets %d ms', async (readsMs, waitedMs) => {
+  const node = producer(1_000_000, 6_000, 3, {}, 7_000, readsMs)
+  await node.pause()
+  expect(node.context.now() - node.pausedAtMs()).toBe(waitedMs)
+})
+
+test.each([
+  [{}, ['begin', 'end']],
+  [{ exitCode: 1 }, ['begin']],
+])('work that is interrupted ends the pause that it has begun (%o)', async (answer, tasks) => {
+  const node = producer(1_000_000, 6_000, 3, answer)
+  const interrupted = { ...node.context, signal: AbortSignal.abort() }
+  const work = () => node.pause().then(() => Promise.reject(new Error('aborted')))
+  await expect(resumingOnFailure(interrupted, work)).rejects.toThrow('aborted')
+  expect(node.tasks).toEqual(tasks)
+})
 
 test('a host that cannot pause gets its stop in a rest that the followers know of', async () => {
   for (const beginMs of moments) {

@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Da, dataOf3, FakeDa, headers, listening, refusal } from './fake-da.ts'
+import { type Da, dataOf3, FakeDa, forge, headers, listening, refusal } from './fake-da.ts'
 
 const forged = Buffer.from(headers[0]?.data ?? '', 'base64').fill(99, 5, 6)
 /** The member has seen the header of block 2 at DA height 151. */
@@ -43,6 +43,17 @@ test.each<[string, Da['blobs'], string]>([
   ],
 ])('%s', async (_, blobs, expected) => {
   expect(await compared(blobs)).toBe(expected)
+})
+
+test('a guard that cannot verify the known header does not trust its verdict on a higher one', async () => {
+  expect(await compared({ 151: { result: headers.slice(0, 2).map(forge) } })).toBe('header-not-found')
+})
+
+test('without OpenSSL 3 a higher header is a doubt: it neither counts nor is dismissed', async () => {
+  const old = `openssl() { echo 'Unknown option' >&2; return 1; }; ${compare}`
+  const withBlobs = (blobs: Da['blobs']) => new FakeDa({ counters, blobs: { ...known, ...blobs } }).run(old)
+  expect(await withBlobs({ 200: { result: [{ data: forged.toString('base64') }] } })).toBe('no-openssl')
+  expect(await withBlobs({})).toBe('0')
 })
 
 test('a DA node that is behind its network, or that names old heads, is not believed', async () => {

@@ -3,8 +3,10 @@ import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { shellFile, withLibraries } from '../../../src/base/shell-files.ts'
 
-const guard = withLibraries('. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh')
-const ofThree = 'quorum=2 rank=0 rest=1 blockWait=5 hold=all abstains=1 isCutOff=0'
+const guard = withLibraries(
+  'unit=u raftHost=h raftPort=1\n. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh',
+)
+const ofThree = 'quorum=2 rank=0 rest=1 blockWait=5 hold=all abstains=1 isCutOff=0 remedies=on'
 
 function run(facts: string, commands: string): string {
   const program = `${guard}\ninitial_facts\n${ofThree}\n${facts}\n${commands}`
@@ -80,7 +82,14 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['its disk hangs, and so does its RPC', 'role=silent disk=bad quiet=5', 'resign'],
   ['its client is silent', 'idle=4 client=bad', 'resign'],
   ['all clients are silent', 'idle=99 client=bad fitPeers=0', 'none'],
-  ['only it has lost DA', 'da=bad aloneWithoutDa=31', 'end_stalled'],
+  ['only it has lost DA', 'da=bad aloneWithoutDa=31', 'end_without_da'],
+  ['the same with a spent budget', 'da=bad aloneWithoutDa=31 spent=3', 'none'],
+  [
+    'the same, and no block comes',
+    'da=bad aloneWithoutDa=31 spent=3 remedies=off logIdle=7',
+    'end_without_da',
+  ],
+  ['it makes none, and remedies are off', 'idle=21 spent=3 remedies=off', 'end_stalled'],
   ['the same with a bare quorum', 'da=bad aloneWithoutDa=31 voters=1', 'none'],
   ['all have lost DA', 'idle=999 da=bad fitPeers=0', 'none'],
   ['too many blocks wait for DA', 'idle=999 waitsForDa=1', 'none'],
@@ -92,7 +101,7 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
 ])
 
 const notFinal = 'isLive=1 isCalm=1 lateAge=16 finalIdle=16'
-const paused = 'isDaPaused=1 pausedAge=8'
+const paused = 'isDaPaused=1 isPauseReal=1 pausedAge=10 readPeers=1'
 
 table(
   "a leader's included height stays",
@@ -106,14 +115,28 @@ table(
     ['its last hand-over was in vain', 'isDaIdle=1 heals=1', 'none'],
     ['no follower has read DA', 'isDaIdle=1 finalPeers=0', 'none'],
     ['the quorum needs it', 'isDaIdle=1 voters=1 finalPeers=1', 'none'],
-    ['its followers may still be reading', `${paused} pausedAge=7`, 'none'],
+    ['its followers may still be reading', `${paused} pausedAge=9`, 'none'],
+    ['their DA nodes are late', `${paused} pausedAge=40 readPeers=0 finalPeers=0`, 'none'],
+    ['they include blocks, and have not read all', `${paused} pausedAge=40 readPeers=0`, 'none'],
+    ['they never read all', `${paused} pausedAge=51 readPeers=0`, 'resume_da'],
+    ['its host cannot pause', `${paused} isPauseReal=0 readPeers=0`, 'hand_over_for_finality'],
+    ['a lost leader explains it, although its budget is spent', 'isDaIdle=1 spent=3', 'pause_da'],
+    ['that explains only one try', 'isDaIdle=1 spent=3 explained=1', 'none'],
+    ['a guard gave it the lead, and its budget is spent', 'isDaIdle=1 spent=3 wasElectedUnread=0', 'none'],
+    ['remedies are off', 'isDaIdle=1 remedies=off', 'none'],
     ['they have read', `${paused} isTurn=0`, 'hand_over_for_finality'],
     ['one of them may restart in its turn', `${paused} finalPeers=1 isTurn=0`, 'none'],
     ['the same in its own turn', `${paused} finalPeers=1`, 'hand_over_for_finality'],
     ['a follower has gone meanwhile', `${paused} voters=1 finalPeers=1`, 'resume_da'],
-    ['its turn does not come', 'isDaPaused=1 pausedAge=46 finalPeers=1 isTurn=0', 'resume_da'],
+    [
+      'its turn does not come',
+      'isDaPaused=1 isPauseReal=1 readPeers=1 pausedAge=51 finalPeers=1 isTurn=0',
+      'resume_da',
+    ],
   ],
 )
+
+const missed = 'cause=unread causeAge=17'
 
 table("a follower's included height stays", `${member} role=follower ${notFinal}`, action, [
   ['DA is not searched yet', '', 'none'],
@@ -123,18 +146,25 @@ table("a follower's included height stays", `${member} role=follower ${notFinal}
   ['another guard comes first', 'cause=repeated rank=1 causeAge=6', 'none'],
   ['that was a block of DA ago', 'cause=repeated rank=1 causeAge=7', 'republish'],
   ['a new leader has just submitted the data', 'cause=repeated isNewTerm=1 lateAge=1', 'republish'],
-  ['the same, and the header is there once', 'cause=unread causeAge=13 isNewTerm=1 lateAge=14', 'none'],
-  ['the new copies may still be read', 'cause=repeated heals=1', 'none'],
-  ['they have not helped', 'cause=repeated causeAge=13 heals=1 lateAge=31 finalIdle=31', 'end_unread'],
+  ['the same, and the header is there once', 'cause=unread causeAge=17 isNewTerm=1 lateAge=14', 'none'],
   [
-    'they have not, and the quorum needs it',
-    'cause=repeated heals=1 lateAge=31 finalIdle=31 voters=1',
-    'republish',
+    'DA is late, so it would not see those copies yet',
+    'cause=repeated rank=1 causeAge=21 readLag=15',
+    'none',
   ],
-  ['its DA node has just got the block', 'cause=unread causeAge=12', 'none'],
-  ['it has missed the block', 'cause=unread causeAge=13', 'end_unread'],
-  ['it has, and the quorum needs it', 'cause=unread causeAge=13 voters=1', 'none'],
-  ["it has, and it is another guard's turn", 'cause=unread causeAge=13 isTurn=0', 'none'],
+  ['the new copies may still be read', 'cause=repeated publications=1 republishAge=60', 'none'],
+  ['they have met those of another guard', 'cause=repeated publications=1 republishAge=61', 'republish'],
+  ['two publications have not helped', 'cause=repeated causeAge=999 publications=2', 'none'],
+  ['its DA node has just got the block', 'cause=unread causeAge=16', 'none'],
+  ['it has missed the block', missed, 'end_unread'],
+  ['it is still walking through DA', `${missed} finalIdle=600 walkTime=600`, 'none'],
+  ['it must have reached the block', `${missed} finalIdle=601 walkTime=600`, 'end_unread'],
+  ['its budget is spent, and there was an election', `${missed} spent=3 explained=1`, 'end_unread'],
+  ['its budget is spent', `${missed} spent=3 explained=2`, 'none'],
+  ['its budget is spent, and a header is repeated', 'cause=repeated spent=3 explained=2', 'none'],
+  ['remedies are off', `${missed} remedies=off`, 'none'],
+  ['it has, and the quorum needs it', `${missed} voters=1`, 'none'],
+  ["it has, and it is another guard's turn", `${missed} isTurn=0`, 'none'],
 ])
 
 const stuck = 'isLive=1 stored=50 idle=16 behindAge=6'
@@ -146,6 +176,8 @@ table('a follower', `${member} role=follower`, action, [
   ['its store rests, and the quorum needs its vote', `${stuck} voters=1`, 'none'],
   ['its store rests, and no block comes anyway', `${stuck} voters=1 logIdle=7`, 'end_behind'],
   ["its store rests, and it is another guard's turn", `${stuck} isTurn=0`, 'none'],
+  ['its store rests, and its budget is spent', `${stuck} spent=3 explained=2`, 'none'],
+  ['the same, and no block comes', `${stuck} spent=3 explained=2 logIdle=7`, 'end_behind'],
   ['its store rests, because its client is silent', `${stuck} client=bad`, 'none'],
   ['it has started without a leader', 'logIdle=9 listens=0', 'apply_log'],
   ['it could win an election meanwhile', 'logIdle=9 abstains=0', 'none'],
@@ -229,6 +261,7 @@ table(
   [
     ['equal logs', "all='0 50 7 a,1 50 7 b'", 'b'],
     ['one has read DA', "all='1 50 7 a,2 50 7 b'", 'b'],
+    ['one has read all', "all='2 50 7 a,3 50 7 b'", 'b'],
     ['only the longer log can win', "all='0 51 7 a,1 50 7 b'", 'a'],
     ['of five a shorter log can', "quorum=3 all='0 51 7 a,1 50 7 b,0 50 7 c,0 49 7 d'", 'b'],
     ['no quorum', "all='1 50 7 a'", ''],

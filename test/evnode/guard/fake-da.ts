@@ -14,6 +14,7 @@ import { outputOf } from '../../output-of.ts'
 const recorded = (name: string) =>
   readFileSync(join(import.meta.dirname, '..', '..', 'fixtures', 'evnode', 'da', `${name}.json`), 'utf8')
 export interface Blob {
+  readonly namespace?: string
   readonly data: string
 }
 const blobsOf = (name: string) => (JSON.parse(recorded(name)) as { result: Blob[] }).result
@@ -21,6 +22,11 @@ const blobsOf = (name: string) => (JSON.parse(recorded(name)) as { result: Blob[
 /** Of the blocks 1 to 5. Only block 3 has transactions. */
 export const headers = blobsOf('GetAll-8')
 export const dataOf3 = blobsOf('GetAll-9').slice(0, 1)
+/** The same blob with one byte of its content changed. */
+export const forge = (blob: Blob): Blob => ({
+  ...blob,
+  data: Buffer.from(blob.data, 'base64').fill(7, 20, 21).toString('base64'),
+})
 export const refusal = (message: string) => ({ error: { code: 1, message } })
 
 /** The member's last block is block 2. DA makes a block each second, and had height 150 at that time. */
@@ -33,6 +39,8 @@ export interface Da {
   readonly isFrozen?: boolean
   readonly localHead?: number
   readonly perSecondMax?: number
+  /** Its answer to a submission. */
+  readonly onSubmit?: object
   /** The member's counters. */
   readonly counters?: Readonly<Record<string, number>>
 }
@@ -70,7 +78,7 @@ export class FakeDa {
   }
 
   #node(url: string, key: string): string {
-    const namespace = `0x${'00'.repeat(29)}`
+    const namespace = `0x${Buffer.from(headers[0]?.namespace ?? '', 'base64').toString('hex')}`
     if (url.endsWith('GetBlock')) return recorded('block-2')
     if (url.endsWith('GetNamespace'))
       return JSON.stringify({ headerNamespace: namespace, dataNamespace: namespace })
@@ -86,7 +94,7 @@ export class FakeDa {
     if (method === 'blob.Submit') {
       if (Array.isArray(first) && first.length === 0) return refusal('state: no blobs provided')
       this.submitted.push(params)
-      return { result: 400 }
+      return this.da.onSubmit ?? { result: 400 }
     }
     if (method === 'blob.GetAll') {
       this.read.push(Number(first))
@@ -103,13 +111,17 @@ export class FakeDa {
   /** Runs commands of the guard, in a process that stands for the node too. */
   async run(commands: string, daUrl?: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
     const port = await listening(createServer(this.serve))
-    const program = withLibraries(`. guard-notes.sh
+    const program = withLibraries(`unit=u raftHost=127.0.0.1 raftPort=1
+. guard-notes.sh
+. guard-decide.sh
 . guard-node.sh
 . guard-compare.sh
 . guard-republish.sh
 declare -A setting=([da.address]=${daUrl ?? `ws://127.0.0.1:${port}`} [da.auth_token]=right)
-pid=$$ binary=/bin/true rpcHost=127.0.0.1 rpcPort=${port} daBlock=0 volatile=$0 home=$0
+pid=$$ binary=/bin/true rpcHost=127.0.0.1 rpcPort=${port} daBlock=0 volatile=$0 home=$0 kept=$0/guard
+now=1 role=follower askedTerm=2 budgetTerm=2 explained=0
 say() { echo "$1"; }
+log_for_member() { echo "$1"; }
 ${commands}`)
     const bash = spawn('bash', ['--norc', '-u', '-c', program, this.dir], {
       env: { PATH: process.env['PATH'], ...env },

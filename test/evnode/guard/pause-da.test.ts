@@ -1,35 +1,75 @@
-// The packet rules that keep a producer from DA, on real connections.
+// The packet rules that keep a producer from DA, on real connections. The journey `power-cut` has their unit, and its end.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { withLibraries } from '../../../src/base/shell-files.ts'
 
 const mayFilter = spawnSync('unshare', ['--net', 'iptables-legacy', '-S']).status === 0
-const pause = withLibraries(`. guard-filter.sh
+
+/** Prints the exit code of the pause, and the ports that it refuses. No systemd runs in the test's network. */
+const pause = (address: string, changes: string) =>
+  withLibraries(`unit=u raftHost=192.0.2.1 raftPort=5001 peers=() nodePid=$pid
+declare -A setting=([da.address]=${address})
 . guard-pause-da.sh
 choose_backend
-nodePorts=$(list_da_connections)
-keep_da_paused`)
+start_da_pause() { print_da_pause iptables | "iptables$backend-restore" --noflush; }
+end_da_pause() { "iptables$backend" -F && "iptables$backend" -X; }
+${changes}
+begin_da_pause
+echo $? $("iptables$backend" -S "$pauseName-O" 2>/dev/null | grep -oE 'dport [0-9]+' | sort -u | cut -c 7-)`)
 
-test.skipIf(!mayFilter)(
-  'a paused node hears no answer, and its requests are refused at once, until its process has ended',
-  { timeout: 60_000 },
-  () => {
-    const play = [process.execPath, join(import.meta.dirname, 'connections-to-da.mjs'), pause]
-    const printed = execFileSync(
-      'unshare',
-      ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh', ...play],
-      {
-        encoding: 'utf8',
-        timeout: 50_000,
-      },
-    )
-    expect(JSON.parse(printed)).toEqual({
-      nodeHas: '',
-      daHas: ['before the pause', 'of another user'],
-      // The kernel would send a request that was only dropped after the pause.
-      refusals: ['ECONNRESET', 'ECONNREFUSED'],
-      isLifted: true,
-    })
-  },
-)
+/** DA listens on port 7980 of loopback and of this address, and a proxy on 3128. */
+const own = '192.0.2.1'
+
+function played(host: string, port: number, setUp = ':', changes = ''): unknown {
+  const play = [process.execPath, join(import.meta.dirname, 'connections-to-da.mjs')]
+  const network = `ip link set lo up && ip addr add ${own}/32 dev lo && ${setUp} && exec "$@"`
+  const printed = execFileSync(
+    'unshare',
+    [
+      '--net',
+      'sh',
+      '-c',
+      network,
+      'sh',
+      ...play,
+      host,
+      String(port),
+      pause(`http://poll@${host}:${port}`, changes),
+    ],
+    { encoding: 'utf8', timeout: 50_000 },
+  )
+  return JSON.parse(printed)
+}
+
+const paused = (port: number) => ({
+  said: `0 ${port}`,
+  nodeHas: '',
+  daHas: ['before the pause', 'of another user'],
+  // The kernel would send a request that was only dropped after the pause.
+  refusals: ['ECONNRESET', 'ECONNREFUSED'],
+})
+const nat = `iptables-legacy -t nat -A OUTPUT -p tcp --dport 8000 -j DNAT --to-destination 127.0.0.1:7980`
+const proxy = `nodeVariable[HTTP_PROXY]=http://${own}:3128`
+
+describe.skipIf(!mayFilter)('a pause', { timeout: 60_000 }, () => {
+  test('lets the node hear no answer, and refuses its requests at once', () => {
+    expect(played('127.0.0.1', 7_980)).toEqual(paused(7_980))
+  })
+
+  test('holds behind NAT, as for a port that Docker publishes', () => {
+    expect(played(own, 8_000, nat)).toEqual(paused(8_000))
+  })
+
+  test('leaves the proxy alone when NO_PROXY names DA', () => {
+    expect(played(own, 7_980, ':', `${proxy}; nodeVariable[NO_PROXY]=${own}`)).toEqual(paused(7_980))
+  })
+
+  test('refuses the proxy when DA is reached through it', () => {
+    expect(played(own, 7_980, ':', proxy)).toMatchObject({ said: '0 3128 7980' })
+  })
+
+  test('fails, and leaves no rule, when DA still answers', () => {
+    expect(played(own, 7_980, ':', 'locate() { echo 192.0.2.9 7980; }')).toEqual({ said: '1' })
+  })
+})

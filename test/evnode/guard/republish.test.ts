@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { daStartDir, daStartFile, daStartVariable } from '../../../src/evnode/unit/da-start.ts'
-import { type Blob, dataOf3, FakeDa, headers } from './fake-da.ts'
+import { type Blob, dataOf3, FakeDa, forge, headers, refusal } from './fake-da.ts'
 
 const counters = { d: 2, 'rhb/2/h': 151, 'rhb/2/d': 151 }
 const [third, fourth] = [headers.slice(2, 3), headers.slice(3, 4)]
@@ -61,7 +61,7 @@ test.each<[string, Record<number, Blob[]>, number | null, number | null]>([
   if (before !== null) writeFileSync(file, textOf(before) ?? '')
   const said = await da.run(`. guard-finality.sh
 end() { echo ended; }
-kept=$0/guard now=1 heals=0 included=2
+heals=0 included=2
 search_da 2 0; end_unread`)
   expect(existsSync(file) ? readFileSync(file, 'utf8') : null).toBe(textOf(after))
   expect(said).toMatch(
@@ -69,30 +69,102 @@ search_da 2 0; end_unread`)
   )
 })
 
-const republish = (tries = 0) => `search_da 2 0; submit_copies 2 ${tries}`
+test('a search goes on where the last one has ended, and remembers what that has found', async () => {
+  const da = daWith({ 152: third, 160: third })
+  expect(await da.run('search_da 2 0; head -n 1 "$0/cause"')).toBe('2 missing')
+  da.da = { counters, localHead: 310, blobs: { 305: { result: dataOf3 } } }
+  da.read.length = 0
+  expect(await da.run('search_da 2 0; head -n 1 "$0/cause"')).toBe('2 repeated 160')
+  expect(Math.min(...da.read)).toBe(301)
+})
+
+test('a search that has not reached the head gives no verdict, because the block may have been published again', async () => {
+  const da = daWith({ 152: third, 160: third, 170: dataOf3, 290: [...dataOf3, ...third] })
+  const search = 'searchMax=100; search_da 2 0; head -n 1 "$0/cause" 2>/dev/null'
+  expect([await da.run(search), await da.run(search)]).toEqual(['', '2 unread 152'])
+})
+
+test.each([
+  ['that has included blocks walks on from the last one', 1, 100, 100],
+  ['that has just started walks from its DA start height', 0, 100, 190],
+  ['whose DA start height lies above the block never gets there', 0, 295, 149],
+])('a member %s', async (_, hasIncluded, start, heights) => {
+  const da = daWith({ 152: third, [hasIncluded ? 241 : 290]: dataOf3 })
+  const dir = daStartDir({ paths: { evha: da.dir } })
+  mkdirSync(dir)
+  writeFileSync(daStartFile(dir), `${daStartVariable}=${start}\n`)
+  // Sixteen heights take 0.4 s or longer, so the node gets 0.1 s for each.
+  const slow = `search_da 2 0; place=141; read_piece() { sleep 0.4; }; note_walk 2 ${hasIncluded}; cat "$0/walk"`
+  const seconds = Number(await da.run(slow))
+  expect(seconds).toBeGreaterThanOrEqual(Math.floor(heights / 10))
+  expect(seconds).toBeLessThan(heights)
+})
+
+const republish = 'submit_copies 2 0'
 /** A reader forgets the header of an empty block only when it is twice in one block of DA. */
 const twice = { 152: headers.slice(2), 160: [...headers.slice(2), ...fourth], 170: dataOf3 }
 
 test('it submits the data and the header of each repeated block, as DA gave them, and no other block', async () => {
   const da = daWith(twice)
-  expect(await da.run(republish())).toMatch(/blocks 3 to 4 .* at DA height 400\.$/)
+  expect(await da.run(republish)).toMatch(/blocks 3 to 4 .* at DA height 400\.$/)
   expect(da.submitted).toEqual([[[...dataOf3, ...third, ...fourth], {}]])
 })
 
-test('forged data hides a repeat only until the guard suspects one, and it pays for no forged blob', async () => {
-  const forge = (blob: Blob) => ({
-    ...blob,
-    data: Buffer.from(blob.data, 'base64').fill(7, 20, 21).toString('base64'),
-  })
+test('forged data hides no repeat, and the guard pays for no forged blob', async () => {
   const da = daWith({ 150: [...third, ...dataOf3].map(forge), 152: third, 160: third, 170: dataOf3 })
-  await da.run('search_da 2 1; submit_copies 2 0')
+  await da.run(republish)
   expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
 })
 
-test('a later try is smaller, and has the next block in any case', async () => {
+test('a forged header is no second copy, of the next block or of a later one', async () => {
+  const forged = daWith({ 152: third, 160: third.map(forge), 170: dataOf3 })
+  expect(await forged.run(`${republish}; search_da 2 1; head -n 1 "$0/cause"`)).toBe('2 unread 152')
+  const later = daWith({ 152: [...third, ...fourth, ...fourth.map(forge)], 160: third, 170: dataOf3 })
+  await later.run(republish)
+  expect([forged.submitted, later.submitted]).toEqual([[], [[[...dataOf3, ...third], {}]]])
+})
+
+test.each([
+  ['in another namespace', { namespace: 'AAAA' }],
+  ['with a second field of data', { DATA: 'AAAA' }],
+])("it does not pay for the chain's header %s", async (_, changes) => {
+  const odd = third.map((blob) => ({ ...blob, ...changes }))
+  const da = daWith({ 152: odd, 160: odd, 170: dataOf3 })
+  await da.run(republish)
+  expect(da.submitted).toEqual([])
+})
+
+test.each([
+  ['is published', { result: 400 }, '2 1 0', 1],
+  ['is refused', refusal('insufficient funds'), '2 0 0', 0],
+  ['is too large', refusal('blob: over size limit'), '2 0 1', 0],
+  ['may still be published', refusal('timed out waiting for tx to be included in a block'), '2 1 0', 1],
+])('what counts when a submission %s', async (_, onSubmit, copies, remedies) => {
   const da = daWith(twice)
-  await da.run(republish(20))
+  da.da = { ...da.da, onSubmit }
+  const said = await da.run(`${republish} > /dev/null; xargs < "$0/copies"; wc -l < "$0/remedies"`)
+  expect(said).toBe(`${copies}\n${remedies}`)
+})
+
+test('a submission that was too large is halved, and has the next block in any case', async () => {
+  const da = daWith(twice)
+  await da.run(`note copies '2 0 20'; ${republish}`)
   expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
+})
+
+test("the node's limits of the price apply", async () => {
+  const limits = {
+    gas_price: 0.004,
+    is_gas_price_set: true,
+    max_gas_price: 2e-7,
+    gas: 90_000,
+    tx_priority: 1,
+  }
+  const da = daWith(twice)
+  const config = `da:\n  submit_options: '${JSON.stringify(limits, null, 4).replaceAll('\n', '\n    ')}'\n`
+  writeFileSync(join(da.dir, 'config', 'evnode.yaml'), config)
+  await da.run(`sleep 60 > /dev/null 2>&1 & pid=$!; ${republish}; kill $pid`)
+  expect(da.submitted[0]?.[1]).toEqual(limits)
 })
 
 test("the node's account signs, and its fee granter pays", async () => {
@@ -102,17 +174,6 @@ test("the node's account signs, and its fee granter pays", async () => {
     join(da.dir, 'config', 'evnode.yaml'),
     `da:\n  # key_name: "other"\n  submit_options: "{\\"fee_granter_address\\": \\"${granter}\\"}"\n  signing_addresses:\n    - ${signer}\n`,
   )
-  await da.run(`sleep 60 > /dev/null 2>&1 & pid=$!; ${republish()}; kill $pid`)
+  await da.run(`sleep 60 > /dev/null 2>&1 & pid=$!; ${republish}; kill $pid`)
   expect(da.submitted[0]?.[1]).toEqual({ signer_address: signer, fee_granter_address: granter })
-})
-
-test.each([
-  ['unread', '1'],
-  ['repeated', '0'],
-])('a member whose next block is %s on DA tells the other guards hasReadDa=%s', async (cause, told) => {
-  const observes = `. guard-finality.sh
-lasts() { :; }
-now=1 pauser=none isLive=0 included=2 dueHeight=2 finalWait=20 isNewSecond=0 hasReadDa=1 cause=${cause}
-observe_finality; echo "$hasReadDa"`
-  expect(await daWith({}).run(observes)).toBe(told)
 })

@@ -55,7 +55,8 @@ async function formerLeader(contracts = {}) {
     })
   for (const height of [1, 2, 3, 4]) await executes(height)
   const guard = async (line: string, secret = client.jwtFile) => {
-    const program = withLibraries(`. guard-notes.sh
+    const program = withLibraries(`unit=u raftHost=h raftPort=1
+. guard-notes.sh
 . guard-watch.sh
 declare -A setting=([evm.engine-url]=${client.engineUrl} [evm.jwt-secret-file]=${secret})
 pid=$$ volatile=${dir}

@@ -55,6 +55,13 @@ test('flags win, in each spelling', () => {
   expect(guard(yaml, 'echo $rest $blockWait', ...flags)).toBe('10 25')
 })
 
+test("root reads no configuration through a link of the node's user", ({ skip }) => {
+  if (process.getuid?.() !== 0) skip()
+  const link = 'cd "$home/config"; mv evnode.yaml other; ln -s other evnode.yaml'
+  const read = `setting=(); read_settings; echo "\${setting[signer.signer_type]:-none}"`
+  expect(guard(yaml, `${link}; ${read}; chown -h 65534 evnode.yaml; ${read}`)).toBe('kms\nnone')
+})
+
 test('the filter holds barriers and blocks also in a packet that does not name its sender', () => {
   const rules = guard(yaml, 'hold=all abstains=0 outgoing_rules ip6tables').split('\n')
   expect(rules.filter((rule) => !rule.includes('Entries'))).toEqual(

@@ -1,4 +1,5 @@
 import { blocksBetween } from '../../../chain/blocks.ts'
+import { resumeSubmissions } from '../../../chain/da/before-stop.ts'
 import { downtimeAfter, downtimeBetween } from '../../../chain/downtime.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { onReachable } from '../../../cluster/reach.ts'
@@ -121,6 +122,7 @@ export const startSource: MigrationStep<'startSource'> = {
         hasWindow(context) ? restoreTried(context, source.spec, filesOf.sequencer, start) : start,
       )
     await release(context, single)
+    if (unit.active === 'active') await resumeSubmissions(context, source)
     return { heightBefore }
   },
   verify: async (context, measured) => {

@@ -1,4 +1,5 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { resumeSubmissions } from '../../../chain/da/before-stop.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
 import { refusingLoops } from '../../../cluster/crash-loop.ts'
@@ -45,6 +46,7 @@ export const startAgain: MigrationStep<'startAgain'> = {
       await runOk(context, context.source, dropBest(spec))
     })
     await release(context, context.nodes)
+    await onReachable(context, membersOf(context), (host) => resumeSubmissions(context, host))
     return { started: started.sort() }
   },
   /** A node's RPC opens only when there is a leader. */
