@@ -13,6 +13,7 @@ import { withLogs } from '../site/keep-logs.ts'
 import { migrates } from '../site/operator.ts'
 import { intake } from './faults-old.ts'
 import { strikeLeaders } from './finality-faults.ts'
+import { killBesideLateDa } from './finality-late.ts'
 import { changeLeaders, thereAndBackAndThere } from './finality-planned.ts'
 import { restoreBesideLaggingDa } from './finality-restore.ts'
 import { Miss, Scene } from './finality-scene.ts'
@@ -22,6 +23,7 @@ import { layFullNode } from './full-node.ts'
 const { values } = parseArgs({
   options: {
     faults: { type: 'string' },
+    late: { type: 'string' },
     planned: { type: 'string' },
     restore: { type: 'boolean', default: false },
     frozen: { type: 'boolean', default: false },
@@ -33,12 +35,12 @@ const { values } = parseArgs({
     on: { type: 'string' },
   },
 })
-for (const name of ['faults', 'planned', 'seed'] as const)
+for (const name of ['faults', 'late', 'planned', 'seed'] as const)
   if (!/^\d+$/.test(values[name] ?? '0')) throw new Error(`--${name} is a whole number`)
-const { planned, restore, stuck, on: keptDir } = values
-const faults = values.faults ?? (planned === undefined && !restore && !stuck ? '40' : undefined)
+const { late, planned, restore, stuck, on: keptDir } = values
+const faults = values.faults ?? ((planned ?? late) === undefined && !restore && !stuck ? '40' : undefined)
 const random = new Random(Number(values.seed))
-const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, frozenAt: 0 }
+const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, readLateMs: 0, frozenAt: 0 }
 const wishFor = (main: string): Wish => ({ intake, slowDa, evhaMs: 900_000, main })
 
 /** A copy, because the start of another bench builds `dist` anew. Its imports resolve below node_modules. */
@@ -88,6 +90,8 @@ const { main, remove } = values.evha === undefined ? builtEvha() : await release
 try {
   if (faults !== undefined)
     await part(main, { beforeUsers, work: (scene) => strikeLeaders(scene, Number(faults), random) })
+  if (late !== undefined)
+    await part(main, { beforeUsers, work: (scene) => killBesideLateDa(scene, Number(late), random) })
   if (planned !== undefined)
     await part(main, { setUp: thereAndBackAndThere, work: (scene) => changeLeaders(scene, Number(planned)) })
   if (restore)

@@ -10,6 +10,8 @@ export interface Manner {
   readonly answerMs: number
   /** Data waits so much longer than headers. */
   readonly dataLateMs: number
+  /** A DA node that is polled shows each height so much later than DA has it. */
+  readonly readLateMs: number
   /** The DA node has nothing above this height; 0 while it is synced. */
   readonly frozenAt: number
   /** It also takes that height for its network's head. */
@@ -39,6 +41,7 @@ export class SlowCalls {
     passMs: [3_000, 6_000],
     answerMs: 1_000,
     dataLateMs: 0,
+    readLateMs: 0,
     frozenAt: 0,
     isNetworkFrozen: false,
     perSecondMax: 0,
@@ -47,6 +50,8 @@ export class SlowCalls {
   readonly inFlight = new Set<Submission>()
   readonly landed: Landed[] = []
   readonly #url: string
+  /** DA's head at each question, back to the one that a late DA node shows. */
+  readonly #heads: { readonly atMs: number; readonly height: number }[] = []
 
   constructor(url: string) {
     this.#url = url
@@ -57,7 +62,8 @@ export class SlowCalls {
     const { method, params, id } = call
     const first: unknown = Array.isArray(params) ? params[0] : undefined
     if (method === 'blob.Submit' && Array.isArray(first)) return this.#submit(text, first, from)
-    const { frozenAt, isNetworkFrozen } = this.manner
+    const { frozenAt, isNetworkFrozen } =
+      this.manner.readLateMs > 0 ? { frozenAt: await this.#lateHead(), isNetworkFrozen: true } : this.manner
     if (frozenAt === 0) return this.#pass(text)
     if (method === 'header.LocalHead' || (method === 'header.NetworkHead' && isNetworkFrozen))
       return this.#pass(JSON.stringify({ ...call, method: 'header.GetByHeight', params: [frozenAt] }))
@@ -68,6 +74,14 @@ export class SlowCalls {
       : 'syncing in progress: localHeadHeight'
     const error: Json = { code: 1, message: `header: ${why}: ${frozenAt}, requestedHeight: ${first}` }
     return `${JSON.stringify({ id, jsonrpc: '2.0', error })}\n`
+  }
+
+  async #lateHead(): Promise<number> {
+    const answer = await this.#pass('{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}')
+    this.#heads.push({ atMs: Date.now(), height: Number(/"height":"?(\d+)/.exec(answer)?.[1]) })
+    while ((this.#heads[1]?.atMs ?? Number.POSITIVE_INFINITY) <= Date.now() - this.manner.readLateMs)
+      this.#heads.shift()
+    return this.#heads[0]?.height ?? 0
   }
 
   /** It goes on when the sender has died, like a transaction in a mempool. */
