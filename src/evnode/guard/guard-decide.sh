@@ -3,9 +3,9 @@
 # Each role has its named conditions first, and then its decision, in which the first match wins.
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
-peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 pausedMax=50
+peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120
 # For the node's default DA; read_pace sets them for the member's.
-daBlock=6 finalWait=15
+daBlock=6 finalWait=15 pausedMax=78
 
 # Sets $action to a function of guard-act.sh or guard-finality.sh, or to `none`; and $why.
 decide() {
@@ -155,6 +155,8 @@ as_leader() {
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."
   elif is_finality_stuck; then as_stuck_leader
+  # Its included height rises again, or its blocks have stopped, which the pause may have caused.
+  elif ((isDaPaused)); then choose resume_da
   elif ! makes_no_block || stalls_for_others; then return 0
   elif ((!waitsForKms)) || may_give_up_on_kms; then
     choose end_stalled "This member leads, and has made no block for $idle s."

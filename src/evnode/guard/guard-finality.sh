@@ -87,6 +87,7 @@ end_unread() {
 
 # Without a pause the hand-over still works more often than not. But the next leader may be stuck again, so no fault explains that one.
 pause_da() {
+  local daPauseMax=$((pausedMax + 20))
   read_node_environment
   if begin_da_pause; then isPauseReal=1 && spend_remedy
   elif has_budget; then isPauseReal=0 pausedUntil=$((now + daPauseMax)) && record_remedy 0

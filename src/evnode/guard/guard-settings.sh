@@ -64,6 +64,8 @@ read_pace() {
   ((daBlock > 0)) || daBlock=6
   # A follower may poll DA once in that time, and it counts its included blocks as often.
   finalWait=$((daBlock > 6 ? 2 * daBlock + 3 : 15))
+  # A follower has read all after a poll, a count and another poll. Its DA node may be a minute late.
+  pausedMax=$((3 * daBlock + 60))
   rest=$(seconds_of "${setting[node.block_time]:-1s}")
   blockWait=$((5 * rest))
   [ "${setting[node.lazy_mode]:-}" = true ] || return 0

@@ -118,7 +118,8 @@ table(
     ['its followers may still be reading', `${paused} pausedAge=9`, 'none'],
     ['their DA nodes are late', `${paused} pausedAge=40 readPeers=0 finalPeers=0`, 'none'],
     ['they include blocks, and have not read all', `${paused} pausedAge=40 readPeers=0`, 'none'],
-    ['they never read all', `${paused} pausedAge=51 readPeers=0`, 'resume_da'],
+    ['they never read all', `${paused} pausedAge=79 readPeers=0`, 'resume_da'],
+    ['its blocks stop during the pause', `${paused} lateAge=0 idle=7`, 'resume_da'],
     ['its host cannot pause', `${paused} isPauseReal=0 readPeers=0`, 'hand_over_for_finality'],
     ['a lost leader explains it, although its budget is spent', 'isDaIdle=1 spent=3', 'pause_da'],
     ['that explains only one try', 'isDaIdle=1 spent=3 explained=1', 'none'],
@@ -130,7 +131,7 @@ table(
     ['a follower has gone meanwhile', `${paused} voters=1 finalPeers=1`, 'resume_da'],
     [
       'its turn does not come',
-      'isDaPaused=1 isPauseReal=1 readPeers=1 pausedAge=51 finalPeers=1 isTurn=0',
+      'isDaPaused=1 isPauseReal=1 readPeers=1 pausedAge=79 finalPeers=1 isTurn=0',
       'resume_da',
     ],
   ],

@@ -45,6 +45,10 @@ test.each([
   )
 })
 
+test("a pause outlasts three of DA's blocks, however slow they are", () => {
+  expect(guard(yaml, 'echo $pausedMax', '--evnode.da.block_time=30s')).toBe('150')
+})
+
 test('flags win, in each spelling', () => {
   const flags = [
     '--evnode.node.lazy_mode',
