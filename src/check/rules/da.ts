@@ -9,7 +9,7 @@ import { readLog } from '../../cluster/da-turns.ts'
 import { daStartFlag, daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
 import { containerDir, entrypointLine } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
-import { healsWithinMs, type RepeatedHeader } from '../../host/guard/guard-status.ts'
+import type { RepeatedHeader } from '../../host/guard/guard-status.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
@@ -138,7 +138,7 @@ function notIncluded(
     if (guardDrift !== null) return found('', hasKeeper ? 'evha check RUNBOOK --fix' : fixAndRestart)
     if (guard.healsFinality && running > quorum)
       return {
-        ...found('', `wait ${duration(healsWithinMs)}: its guard fixes this by itself`),
+        ...found('', `wait ${duration(guard.healsWithinMs)}: its guard fixes this by itself`),
         level: 'warns',
       }
     if (running === quorum && running < nodes.length)

@@ -26,6 +26,8 @@ export interface GuardStatus {
   readonly proofFor: string
   /** The guard watches finality, and has not given up on a DA-included height that stays. */
   readonly healsFinality: boolean
+  /** A guard has healed such a height within this time, which grows with DA's block time. */
+  readonly healsWithinMs: number
   /** It has used all the remedies that it may use in an hour without a new fault. */
   readonly isBudgetSpent: boolean
   /** What keeps its comparison with DA from believing DA; else ''. */
@@ -45,8 +47,7 @@ export interface RepeatedHeader {
 /** No round of a guard takes this long. */
 export const guardSilenceMaxMs = 20_000
 const noteMax = 400
-/** A guard has healed a DA-included height within this time, and with so many tries. */
-export const healsWithinMs = 180_000
+/** A guard has healed a DA-included height with so many tries. */
 const healsMax = 3
 export const remediesMax = 3
 
@@ -72,6 +73,7 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
   const onDa = Number(value('on-da')) || 0
   const finality = value('finality').split(' ')
   const [finalIdle = Number.NaN, heals = 0, spent = 0] = finality.map(parseFloat)
+  const healsWithinMs = 1_000 * (Number(finality[4]) || 180)
   const isBudgetSpent = spent >= remediesMax
   const mayHeal = !isBudgetSpent && finality[3] !== 'off' && heals < healsMax
   const [repeatedAt = '', block, daHeight] = value('repeated').split(' ')
@@ -93,6 +95,7 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     proof: value('proof'),
     proofFor: value('proof-for'),
     healsFinality: silentMs <= guardSilenceMaxMs && 1_000 * finalIdle < healsWithinMs && mayHeal,
+    healsWithinMs,
     isBudgetSpent,
     daLack: value('da-lack'),
     repeated: Number.isNaN(repeated.agoMs) ? null : repeated,
