@@ -6,9 +6,11 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { textBody } from '../../lab/standin/rpc/http.ts'
-import { hasKeeper, keeperName, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
+import { keeperFile } from '../../src/chain/da/start-height.ts'
+import { hasKeeper, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { nodeCommand, parseUnit } from '../../src/evnode/unit/unit.ts'
 import { versionInWords, versionProblem } from '../../src/evnode/version.ts'
+import { nodeIn } from '../host/locally.ts'
 import { withDir } from '../lab/standin/scratch-dir.ts'
 
 const unit = '[Service]\nExecStart=/bin/node start --home /h\nRestart=always\n'
@@ -49,9 +51,8 @@ test('the keeper writes a DA height only when the member has included every bloc
     await once(server, 'listening')
     const main = spawn('sleep', ['300'])
     const file = join(dir, 'start-height')
-    const program = join(import.meta.dirname, '../../src/evnode/unit', keeperName)
     const words = ['127.0.0.1', String((server.address() as AddressInfo).port), dir, file, '0.02']
-    const keeper = spawn('sh', [program, ...words], {
+    const keeper = spawn('sh', ['-c', keeperFile(nodeIn(dir)).text as string, 'keeper', ...words], {
       env: { ...process.env, MAINPID: String(main.pid) },
       stdio: 'ignore',
     })

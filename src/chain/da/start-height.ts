@@ -1,5 +1,5 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
-import { shellFile } from '../../base/shell-files.ts'
+import { shellFile, withLibraries } from '../../base/shell-files.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import {
@@ -31,7 +31,7 @@ export const daStartPlace = (
 
 export const keeperFile = (spec: NodeSpec): InstalledFile => ({
   path: `${daStartDir(spec)}/${keeperName}`,
-  text: shellFile(keeperName),
+  text: withLibraries(shellFile(keeperName)),
   mode: 0o644,
   owner: '',
 })

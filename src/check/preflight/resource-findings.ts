@@ -1,4 +1,5 @@
 import { sizeInWords } from '../../base/byte-words.ts'
+import { script } from '../../base/command.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
 import { type HostResources, roomBytes } from '../../host/resources.ts'
 import { hostPort } from '../../runbook/address.ts'
@@ -148,6 +149,10 @@ function passphraseWithoutUser(spec: NodeSpec, resources: HostResources, user: s
   ]
 }
 
+/** That user may have made the file a link to one of root's. */
+export const giveKey = (user: string, file: string) =>
+  script('. no-links.sh\nopen_file "$2"\nchown "$1" "$opened"\nchmod 600 "$opened"', user, file)
+
 function closedKey(
   spec: NodeSpec,
   resources: HostResources,
@@ -170,10 +175,7 @@ function closedKey(
       ? {}
       : {
           fix: {
-            commands: [
-              ['chown', user, file],
-              ['chmod', '600', file],
-            ],
+            commands: [giveKey(user, file)],
             undo: `chown ${owner} ${file} && chmod ${mode} ${file}`,
           },
         }),

@@ -111,8 +111,8 @@ export async function installNewClient(
       ),
     )
   }
-  await installBeside(context, host, files)
-  if (binary !== undefined) await tryProgram(context, host, `${program}.evha-new`)
+  await installBeside(context, host, files, program)
+  if (binary !== undefined) await tryProgram(context, host, running, `${program}.evha-new`)
   return {
     unit,
     ...(runs.kind === 'host' ? {} : { container: runs.name }),
@@ -127,6 +127,7 @@ async function installBeside(
   context: CommonContext,
   host: Host,
   files: readonly { path: string; text: Buffer | Secret }[],
+  program: string,
 ): Promise<void> {
   if (files.length === 0) return
   await runOk(
@@ -142,16 +143,27 @@ async function installBeside(
   await installInOrder(
     context,
     host,
-    files.map(({ path, text }) => ({ path: `${path}.evha-new`, text, mode: 0o700, owner: '' })),
+    files.map(({ path, text }) => ({
+      path: `${path}.evha-new`,
+      text,
+      mode: path === program ? 0o755 : 0o700,
+      owner: '',
+    })),
   )
 }
 
-async function tryProgram(context: CommonContext, host: Host, path: string): Promise<void> {
-  if (context.dryRun) return
+/** As the client's user, who may own the directory, and could put another file there. */
+async function tryProgram(
+  context: CommonContext,
+  host: Host,
+  { runs }: RunningClient,
+  path: string,
+): Promise<void> {
+  if (context.dryRun || runs.kind !== 'host') return
   const { exitCode, stderr } = await runCommand(
     context,
     host,
-    reads('try the new client', [path, '--version']),
+    reads('try the new client', ['runuser', '-u', runs.user, '--', path, '--version']),
   )
   if (exitCode !== 0)
     throw refusal(host, `the new client does not run there: ${whyIn(stderr)}`, 'give a build for that host')

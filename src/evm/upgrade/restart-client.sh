@@ -17,7 +17,7 @@ if [ "$afterwards" = start ]; then trap 'start_unit "$node"' EXIT; fi
 if "$@"; then
   began=$(date +%s)
   while :; do
-    if curl -q -s -g -m 1 --noproxy '*' -o /dev/null -d '{}' "$url"; then exit 0; fi
+    if curl -q -s -g -m 1 --noproxy '*' -o /dev/null -d '{}' --url "$url"; then exit 0; fi
     waited=$(($(date +%s) - began))
     if [ "$waited" -ge "$seconds" ] || ! client_lives "$unit" "$container"; then break; fi
     if [ "$waited" -lt 10 ]; then sleep 0.2; else sleep 1; fi

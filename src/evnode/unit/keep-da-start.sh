@@ -3,6 +3,7 @@
 # DA still has it, and no block lies below it that the member has not yet seen there.
 set -eu
 host=$1 port=$2 store=$3 file=$4 every=$5
+. own-path.sh
 
 ask() {
   # shellcheck disable=SC2016 # Bash expands these.
@@ -12,12 +13,12 @@ ask() {
 }
 
 counter() {
-  ask GetMetadata "{\"key\":\"$1\"}" | sed -n 's|.*"value": *"\([A-Za-z0-9+/]\{11\}=\)".*|\1|p' | base64 -d | od -An -tu8 | tr -cd 0-9
+  ask GetMetadata "{\"key\":\"$1\"}" | sed -n 's|.*"value": *"\([A-Za-z0-9+/]\{11\}=\)".*|\1|p' | head -n 1 | base64 -d | od -An -tu8 | tr -cd 0-9
 }
 
 # A store that lost its last writes with the power would need an older height, so they go to the disk first.
 keep() {
-  find "$store/" -maxdepth 1 -name '*.mem' -exec sync -d -- {} + &&
+  find "$store/" -maxdepth 1 -name '*.mem' -type f -exec sync -d -- {} + &&
     printf 'EVHA_DA_START=%s\n' "$1" > "$file.new" && sync -d -- "$file.new" && mv -fT -- "$file.new" "$file"
 }
 
@@ -31,5 +32,5 @@ while sleep "$every" && kill -0 "$MAINPID"; do
     [ "$(cat "$file" || :)" = "EVHA_DA_START=$at" ] || keep "$at" || continue
   fi
   at=$(counter "rhb/$included/h")
-  head=$(ask GetState '{}' | sed -n 's|.*"lastBlockHeight": *"\([0-9]\{1,18\}\)".*|\1|p')
+  head=$(ask GetState '{}' | sed -n 's|.*"lastBlockHeight": *"\([0-9]\{1,18\}\)".*|\1|p' | head -n 1)
 done

@@ -27,9 +27,12 @@ const ofStarter =
 /** Whether somebody has set a variable for this process. */
 export const isOwnVariable = (name: string): boolean => !usual.has(name) && !ofStarter.test(name)
 
+/** This setting knows no quotes, so a line break in the name would begin another one, and a backslash would swallow the next. */
+const directoryValue = (path: string) => path.replaceAll(/[\p{Cc}\\]/gu, '?').replaceAll('%', '%%')
+
 /** A unit that starts the same command as the same user; the operator reads it before using it. */
 export function unitOfProcess(node: RunningNode): string {
-  const own = node.variables.filter(isOwnVariable)
+  const own = node.variables.filter((name) => /^\w+$/.test(name) && isOwnVariable(name))
   const command = [node.program, ...node.argv.slice(1)].map(execQuote).join(' ')
   return `# Written by evha from the running process. Read it before you install it.
 ${own.length === 0 ? '' : `# The process also has these variables; add an Environment= for each the node needs: ${own.join(' ')}\n`}[Unit]
@@ -39,7 +42,7 @@ After=network-online.target
 
 [Service]
 User=${node.user}
-WorkingDirectory=${node.workingDirectory}
+WorkingDirectory=${directoryValue(node.workingDirectory)}
 ExecStart=${command}
 Restart=on-failure
 RestartSec=1s
@@ -83,7 +86,7 @@ export const startLines = (
   'Type=simple',
   ...(user === 'root' ? [] : [`User=${user}`]),
   // Another host need not have that directory.
-  `WorkingDirectory=-${workingDirectory.replaceAll('%', '%%')}`,
+  `WorkingDirectory=-${directoryValue(workingDirectory)}`,
   ...variables.map(environmentLine),
   'ExecStart=',
   `ExecStart=${command.map(execQuote).join(' ')}`,

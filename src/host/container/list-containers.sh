@@ -3,6 +3,7 @@
 set -eu
 template=$1
 . declared-ports.sh
+. one-line.sh
 command -v docker >/dev/null || { echo 'docker none'; exit 0; }
 echo "docker $(docker --version 2>&1 | head -n 1)"
 if ! info=$(docker info --format '{"swarm":{{json .Swarm.LocalNodeState}},"security":{{json .SecurityOptions}}}' 2>&1); then
@@ -18,12 +19,12 @@ docker inspect --format "container $template" $running
 # shellcheck disable=SC2086 # The same.
 for pid in $(docker inspect --format '{{.State.Pid}}' $running); do
   [ -e "/proc/$pid/cmdline" ] || continue
-  echo "process $pid $(readlink "/proc/$pid/exe" || :)"
-  echo "directory $pid $(readlink "/proc/$pid/cwd" || :)"
+  one_line "process $pid $(readlink "/proc/$pid/exe" || :)"
+  one_line "directory $pid $(readlink "/proc/$pid/cwd" || :)"
   echo "words $pid $(base64 -w 0 < "/proc/$pid/cmdline")"
   own=$(tr '\0' '\n' < "/proc/$pid/environ" | sed -n 's/^HOME=//p')
   for genesis in "/proc/$pid/root${own%/}"/.[!.]*/config/genesis.json; do
     home=${genesis%/config/genesis.json}
-    [ ! -e "$genesis" ] || echo "home $pid ${home#"/proc/$pid/root"}"
+    [ ! -e "$genesis" ] || one_line "home $pid ${home#"/proc/$pid/root"}"
   done
 done

@@ -2,6 +2,7 @@
 # Runs before each start of a member, and fails unless the node would start with Raft. A flag overrides evnode.yaml.
 set -eu
 unit=$1 config=$2
+. own-path.sh
 command=$(systemctl show "$unit" --property=ExecStart)
 raft=$(printf '%s\n' "$command" | awk '
   FILENAME != config {

@@ -1,5 +1,5 @@
 import { type Command, changes, script } from '../../base/command.ts'
-import { shellFile } from '../../base/shell-files.ts'
+import { shellFile, withLibraries } from '../../base/shell-files.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { memberDropIn, memberDropInName } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -16,6 +16,9 @@ export const memberFenceFiles = ({ paths, unit }: NodeSpec) => ({
 export const removeMemberFence = (spec: NodeSpec): Command =>
   remove('remove the fence of a member', Object.values(memberFenceFiles(spec)))
 
+/** The node names the directories of its store. systemd would take a line break or a quote in a name for another setting. */
+const plainPath = '^/[^"\\\x01-\x1f]*$'
+
 /**
  * From now on the unit starts only with a member's configuration, also after configuration management has written the
  * old unit and evnode.yaml back. It also waits for the volumes of its store, to which links may lead.
@@ -28,14 +31,15 @@ export function installMemberFence(spec: NodeSpec): Command {
       `. atomic-write.sh
 mkdir -p "\${1%/*}"
 write_atomic "$1" "$2"
-write_atomic "$3" "$4$(find -L "$5" -maxdepth 2 -name evha-old -prune -o -type d -exec readlink -f -- {} + | sed '1s/^/\\n[Unit]\\n/; s/%/%%/g; s|/.*|RequiresMountsFor="&"|')"
+write_atomic "$3" "$4$(find -L "$5" -maxdepth 2 -name evha-old -prune -o -type d -exec readlink -f -- {} + | LC_ALL=C grep -a "$6" | sed '1s/^/\\n[Unit]\\n/; s/%/%%/g; s|/.*|RequiresMountsFor="&"|')"
 sync "\${1%/*}"
 systemctl daemon-reload`,
       program,
-      shellFile('member-fence.sh').trimEnd(),
+      withLibraries(shellFile('member-fence.sh')).trimEnd(),
       dropIn,
       memberDropIn(program, spec.unit, configPath(spec)),
       homeFiles(spec.home).data,
+      plainPath,
     ),
   )
 }

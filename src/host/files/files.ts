@@ -43,7 +43,7 @@ done`,
     ),
   )
 
-/** Makes directories with a mode and, when given, an owner. */
+/** Makes directories with a mode and, when given, an owner. That user may put a link in the place of one, so neither follows a link. */
 export const makeDirs = (mode: string, owner: string, paths: readonly string[]): Command =>
   changes(
     'make directories',
@@ -54,7 +54,7 @@ shift 2
 for dir in "$@"; do
   if [ -d "$dir" ]; then continue; fi
   if [ -n "$owner" ]; then make_dir "\${dir%/*}"; fi
-  mkdir -p "$dir"; chmod "$mode" "$dir"; if [ -n "$owner" ]; then chown "$owner" "$dir"; fi
+  mkdir -p -m "$mode" "$dir"; if [ -n "$owner" ]; then chown -h "$owner" "$dir"; fi
 done`,
       mode,
       owner,

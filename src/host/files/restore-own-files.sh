@@ -14,9 +14,8 @@ if [ -e "$data" ]; then
   rmdir -- "$data" 2>/dev/null || :
 fi
 if [ -d "$keep/${data##*/}" ] && [ ! -e "$data" ]; then
-  mkdir "$data"
-  chown --reference="$keep/${data##*/}" "$data"
-  chmod --reference="$keep/${data##*/}" "$data"
+  mkdir -m "$(stat -c %a "$keep/${data##*/}")" "$data"
+  chown -h --reference="$keep/${data##*/}" "$data"
 fi
 for path in "$unit" "$config"; do restore_file "$keep" "$path" || rm -f -- "$path"; done
 restore_file "$keep" "$genesis" || :

@@ -87,8 +87,8 @@ umask 022
 mkdir -p "\${1%/*}"
 umask 077
 new=$1.evha-new.$$
-head -c 24 /dev/urandom | base64 > "$new"
-if [ -n "$2" ]; then chown "$2" "$new"; fi
+(rm -f -- "$new"; set -C; head -c 24 /dev/urandom | base64 > "$new")
+if [ -n "$2" ]; then chown -h "$2" "$new"; fi
 link_once "$new" "$1"`,
       spec.passphraseFile ?? '',
       serviceUser(context, spec),

@@ -3,6 +3,7 @@
 # runs, or ''. $wanted is the name of a new unit, and $below the place of a genesis in a home.
 set -eu
 pid=$1 unit=$2 wanted=$3 below=$4
+. one-line.sh
 process=/proc/$pid
 shown() { systemctl show "$1" "--property=$2" | sed "s/^$2=//"; }
 echo "words $(base64 -w 0 < "$process/cmdline")"
@@ -14,5 +15,5 @@ if [ -n "$unit" ]; then
 fi
 own=$(tr '\0' '\n' < "$process/environ" | sed -n 's/^HOME=//p')
 for genesis in "${own%/}"/.[!.]*"$below"; do
-  [ ! -e "$genesis" ] || echo "home ${genesis%"$below"}"
+  [ ! -e "$genesis" ] || one_line "home ${genesis%"$below"}"
 done

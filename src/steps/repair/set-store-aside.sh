@@ -31,8 +31,9 @@ if [ -z "$kept" ] && { [ -d "$data" ] || [ -L "$data" ]; }; then
     : > "$mark.$run"
   fi
 fi
-mkdir -p "$data"
-if [ -n "$user" ]; then chown "$user" "$data"; fi
-chmod 750 "$data"
+# The node's user may have put a link there, so neither mode nor owner follows one.
+mkdir -p "${data%/*}"
+[ -d "$data" ] || mkdir -m 750 "$data"
+if [ -n "$user" ] && [ ! -L "$data" ]; then chown -h "$user" "$data"; fi
 printf '%s\n' "$run" > "$mark"
 sync "$mark"

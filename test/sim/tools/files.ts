@@ -77,17 +77,21 @@ const statFormats: Readonly<Record<string, (file: Entry) => string>> = {
   '%i %s %z': (file) => `1 ${bytesOf(file)} ${file.version} ${modeAndOwner(file)}`,
   '%a %u:%g': modeAndOwner,
   '%a %U:%G': modeAndOwner,
+  '%a': ({ mode }) => mode.toString(8),
 }
 
 /** Programs that create, move and remove files or change their attributes. */
 export const fileTools: Tools = {
   mkdir: (call, args) => {
     const { options, names } = split(args)
+    const mode = options.includes('-m') ? names.shift() : undefined
     for (const name of names) {
+      const isNew = !call.host.files.exists(name)
       const made = options.some((option) => option.includes('p'))
         ? call.host.files.makeDirs(name)
         : call.host.files.makeDir(name)
       if (!made) return complain(call, `mkdir: cannot create directory '${name}'`)
+      if (mode !== undefined && isNew) fileTools['chmod']?.(call, [mode, name])
     }
     return 0
   },

@@ -4,6 +4,7 @@ set -eu
 home=$1 binary=$2 unit=$3 file=$4 chain=$5
 # replacedDropInName in permit.ts
 replaced=80-evha-replaced.conf
+. one-line.sh
 # What is not there is nothing found.
 set +e
 tab=$(printf '\t')
@@ -18,7 +19,7 @@ real=$(readlink -f -- "$binary" || echo "$binary")
   parent=$(sed -n 's/^PPid:[^0-9]*//p' "$dir/status") || continue
   names=$(tr '\n' ' ' < "$dir/environ" | tr '\0' '\n' | sed 's/=.*//' | tr '\n' ' ') || names=
   printf 'process\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "${dir#/proc/}" "$parent" "$(stat -c %U "$dir")" \
-    "$(tr '\n' ' ' < "$dir/cgroup")" "$(readlink "$dir/exe")" "$(readlink "$dir/cwd")" "$names" "$argv"
+    "$(tr '\n' ' ' < "$dir/cgroup")" "$(one_line "$(readlink "$dir/exe")")" "$(one_line "$(readlink "$dir/cwd")")" "$(one_line "$names")" "$argv"
 done 2>/dev/null
 # `of_other_chain` reads a command, and holds if its --home has the genesis of another chain.
 of_other_chain() {
