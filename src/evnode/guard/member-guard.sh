@@ -11,6 +11,7 @@ verb=$1
 IFS=$'\n' read -r -d '' unit binary home state raftDir raftHost raftPort rpcHost rpcPort kept volatile singlePermit dropIn remedies < "${0%.sh}.values"
 [ -n "${dropIn:-}" ] || exit 1
 : "${remedies:=on}"
+. own-path.sh
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-settings.sh
 . guard-filter.sh
