@@ -59,6 +59,8 @@ export interface Wish extends Partial<Patience> {
   readonly evm?: boolean
   /** The sequencer runs in a project of Docker Compose, and no runbook exists. */
   readonly compose?: boolean
+  /** Starts a chain of the caller's own, and writes no runbook. */
+  readonly found?: (hosts: Hosts) => Promise<void>
   /** The address at which the test application takes transactions; without it, it takes none. */
   readonly intake?: string
   /** The nodes of a chain under systemd reach DA through a proxy that delays submissions. */
@@ -140,7 +142,8 @@ export async function startHosts(
       env: envOf(wish),
     }).ended
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
-    if (wish.compose === true) await (wish.evm === true ? foundEvmStack(hosts) : foundStack(hosts))
+    if (wish.found !== undefined) await wish.found(hosts)
+    else if (wish.compose === true) await (wish.evm === true ? foundEvmStack(hosts) : foundStack(hosts))
     else {
       await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish))
       writeFileSync(hosts.runbook, runbookOf(hosts, wish.bare === true))

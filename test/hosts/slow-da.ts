@@ -10,21 +10,25 @@ import type { Landed, Manner, Submission } from './slow-da-calls.ts'
 /** The proxy takes DA's usual port, and DA moves here. */
 export const portBehindProxy = 7981
 
-export async function laySlowDa(site: Site, manner: Partial<Manner>): Promise<void> {
-  const contents = `require('./slow-da-server.ts').slowDaServer(${portBehindProxy}).listen(7980, '0.0.0.0')`
-  // One file, so that the host needs no compiler, and no `dist`, which another bench may be building anew.
+/** One file, so that the host needs no compiler, and no `dist`, which another bench may be building anew. */
+export async function slowDaProgram(daPort: number, ownPort: number): Promise<string> {
+  const contents = `require('./slow-da-server.ts').slowDaServer(${daPort}).listen(${ownPort}, '0.0.0.0')`
   const { outputFiles } = await build({
     stdin: { contents, resolveDir: import.meta.dirname },
     bundle: true,
     platform: 'node',
     write: false,
   })
+  return outputFiles[0]?.text ?? ''
+}
+
+export async function laySlowDa(site: Site, manner: Partial<Manner>): Promise<void> {
   await did(
     site,
     'da',
     `cat > /opt/evha/slow-da.cjs && systemd-run -q --unit=slow-da /opt/evha/node /opt/evha/slow-da.cjs &&
      curl -sf -m 10 --noproxy '*' --retry 30 --retry-delay 1 --retry-connrefused -d '${JSON.stringify(manner)}' 127.0.0.1:7980/slow/manner`,
-    outputFiles[0]?.text,
+    await slowDaProgram(portBehindProxy, 7980),
   )
 }
 
