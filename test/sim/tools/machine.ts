@@ -38,9 +38,9 @@ function ping(call: Call, args: readonly string[]): number {
   return 0
 }
 
-/** Every simulated host has iptables and curl. */
+/** Every simulated host has iptables, curl and openssl. */
 function command({ io }: Call, args: readonly string[]): number {
-  if (!/^-v (iptables|curl)$/.test(args.join(' ')))
+  if (!/^-v (iptables|curl|openssl)$/.test(args.join(' ')))
     throw new Error(`nobody has modelled command ${args.join(' ')}`)
   io.out.write(`/usr/sbin/${args[1]}\n`)
   return 0
