@@ -1,13 +1,12 @@
 // Two or three faults, each before the last has healed. Then only as many members return as a quorum needs.
 
-import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { quorumOf } from '../../src/base/quorum.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { Random } from '../sim/random.ts'
 import { makesBlocks } from '../site/blocks.ts'
+import { setDisk } from '../site/faults.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
 import { did } from '../site/site.ts'
 import type { Witness } from '../site/witness.ts'
@@ -29,9 +28,9 @@ const unit =
   (hosts, host) =>
     did(hosts, host, `systemctl --no-block ${verb} ev-node`)
 const disk =
-  (flag: string): Work =>
+  (what: 'freeze' | 'unfreeze'): Work =>
   async ({ dir }, host) =>
-    execFileSync('fsfreeze', [flag, join(dir, 'm', host)])
+    setDisk(dir, host, what)
 
 /** A member is away from the first work until the second. Without a second one it returns by itself. */
 const faults = {
@@ -39,7 +38,7 @@ const faults = {
   stop: [unit('stop'), unit('start')],
   cut: [fault('cut'), fault('join')],
   freeze: [signal('STOP'), signal('CONT')],
-  disk: [disk('--freeze'), disk('--unfreeze')],
+  disk: [disk('freeze'), disk('unfreeze')],
   kill: [signal('KILL')],
 } satisfies Record<string, readonly [Work, Work?]>
 

@@ -110,7 +110,7 @@ export class Scene {
     const misses = Object.entries({ ...missed, 'signed twice': twice > 0 }).flatMap(([what, is]) =>
       is ? [what] : [],
     )
-    misses.push(...(await this.witness.falselyIncluded()))
+    misses.push(...(await this.witness.falselyIncluded()), ...(await this.witness.unexplained()))
     const at = new Date(sinceMs).toISOString().slice(11, 19)
     process.stdout.write(`${JSON.stringify({ name, at, ...figures, twice, included, misses })}\n`)
     await this.#keep(name, sinceMs)

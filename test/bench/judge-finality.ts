@@ -1,4 +1,5 @@
 import type { Witness } from '../site/witness.ts'
+import { judgeGuards } from './judge-guards.ts'
 
 /** Prints the witness's last verdict on a cluster, and lets the bench exit 1 on a bad one. */
 export async function judgeFinality(witness: Witness): Promise<void> {
@@ -8,4 +9,5 @@ export async function judgeFinality(witness: Witness): Promise<void> {
   process.stderr.write(
     wrong.length > 0 ? `not final: ${wrong.join('; ')}\n` : `final after ${Date.now() - beganMs} ms\n`,
   )
+  await judgeGuards(witness)
 }

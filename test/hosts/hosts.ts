@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
+import { judgeGuards } from '../bench/judge-guards.ts'
 import { heldToSchema } from '../json-held.ts'
 import { type Ended, outputOf } from '../output-of.ts'
+import { noteIfFault } from '../site/faults.ts'
 import { withLogs } from '../site/keep-logs.ts'
 import { did, type Site } from '../site/site.ts'
+import { Witness } from '../site/witness.ts'
 import { foundEvmStack } from './compose-evm-stack.ts'
 import { foundStack } from './compose-stack.ts'
 import { connectOn } from './connect.ts'
@@ -118,6 +121,7 @@ export function run(
 ): Started {
   const child = spawn(program, args, { cwd: project, env: { ...process.env, ...env } })
   const ended = outputOf(child, timeoutMs === undefined ? {} : { timeoutMs })
+  if (program === script) noteIfFault(env['EVHA_HOSTS_DIR'] ?? hostsDir, args, ended)
   // Callers that await the end get the failure, but nobody has to.
   ended.catch(() => undefined)
   child.stdin.on('error', () => undefined)
@@ -158,7 +162,7 @@ export async function startHosts(
   }
 }
 
-/** Machines for one measurement. */
+/** Machines for one measurement, which fails when a guard acts without a fault. */
 export async function withHosts(
   count: 3 | 5,
   work: (hosts: Hosts) => Promise<void>,
@@ -167,6 +171,7 @@ export async function withHosts(
   const [hosts, down] = await startHosts(count, wish)
   try {
     await work(hosts)
+    await judgeGuards(new Witness(hosts))
   } catch (thrown) {
     throw await withLogs(thrown, hosts)
   } finally {

@@ -1,6 +1,5 @@
 // What hosts do without evha: in an upgrade, with old files, and after a power cut of all members.
 
-import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -30,6 +29,8 @@ import {
   makesBlocks,
   submitsHead,
 } from '../site/blocks.ts'
+import { setDisk } from '../site/faults.ts'
+import { GuardJournals } from '../site/guard-actions.ts'
 import { journey } from '../site/journey.ts'
 import { blocker, check, ends, killedAfter, runs, toTheEnd, wordsFor } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
@@ -70,6 +71,22 @@ async function submitsUnread(hosts: Hosts, leader: string): Promise<void> {
   await submitsHead(hosts, leader)
   await makesBlocks(hosts, leader)
   await submitsHead(hosts, leader)
+}
+
+/** Sends until one DA height has only headers of blocks whose data is late. A subscriber loses those (known-problems.md: 10). */
+async function sendsUntilHeadersWait(hosts: Hosts, leader: string): Promise<void> {
+  const da = slowDaOf(hosts)
+  const sends = `seq 1000 | while read -r k; do curl -s -d "day-$k=1" ${intake}/tx; sleep 0.3; done`
+  await did(hosts, leader, `systemd-run -q --unit=users bash -c '${sends}'`)
+  await until('headers on DA before all their data', async () => {
+    const landed = await da.landed()
+    const dataAt = (height: number) =>
+      landed.find(({ item, heights }) => item === 'data' && heights.includes(height))?.daHeight ?? 0
+    return landed.find(
+      ({ item, heights, daHeight }) => item === 'header' && heights.every((one) => dataAt(one) > daHeight),
+    )
+  })
+  await did(hosts, leader, 'systemctl stop users')
 }
 
 /** Every store loses five blocks or more, with their transactions. */
@@ -127,28 +144,38 @@ journey(
     )
 
     stage(
-      "after the migration, a playbook's old files start no second signer, and the printed repair helps",
-      async (hosts) => {
+      'after the migration, every block has transactions and its data is late: no guard acts',
+      async (hosts, witness) => {
         await did(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
         const measured = hostsOf(hosts.names.length, hosts.stateDir, { env: tellsPeak, evhaMs: 600_000 })
         expect(peakMbIn((await ends(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
           memoryMaxMb,
         )
-        await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
-        const { blockers } = await check(hosts)
-        expect(blockers).toMatchObject([
-          {
-            host: 'node-1',
-            why: "the node will not start again, because evha's fence refuses a start without Raft",
-          },
-        ])
-        expect((await hosts.on('node-1', 'systemctl restart ev-node')).code).toBe(1)
-        const log = async () => (await did(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
-        await expect.poll(log).toContain('it would sign blocks beside its cluster')
-        advises('`evha repair RUNBOOK NODE` restores it', await log())
-        await types(hosts, blockers[0]?.cure ?? '')
+        // From here on the migration explains nothing that a guard does.
+        expect(await witness.notFinal()).toEqual([])
+        const [da, leader] = [slowDaOf(hosts), await leaderOf(hosts)]
+        await da.set({ dataLateMs: 2_000 })
+        await sendsUntilHeadersWait(hosts, leader)
+        await da.set({ dataLateMs: 0 })
+        await includesHead(hosts)
       },
     )
+
+    stage("a playbook's old files start no second signer, and the printed repair helps", async (hosts) => {
+      await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
+      const { blockers } = await check(hosts)
+      expect(blockers).toMatchObject([
+        {
+          host: 'node-1',
+          why: "the node will not start again, because evha's fence refuses a start without Raft",
+        },
+      ])
+      expect((await hosts.on('node-1', 'systemctl restart ev-node')).code).toBe(1)
+      const log = async () => (await did(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
+      await expect.poll(log).toContain('it would sign blocks beside its cluster')
+      advises('`evha repair RUNBOOK NODE` restores it', await log())
+      await types(hosts, blockers[0]?.cure ?? '')
+    })
 
     stage(
       'a new leader cannot sign while its guard does nothing, and is stopped when it passes the filter',
@@ -184,11 +211,10 @@ journey(
       await allMayLead(hosts)
       const leader = await leaderOf(hosts)
       const others = { ...hosts, names: hosts.names.filter((host) => host !== leader) }
-      const disk = (flag: string) => execFileSync('fsfreeze', [flag, join(hosts.dir, 'm', leader)])
-      disk('--freeze')
+      setDisk(hosts.dir, leader, 'freeze')
       await leaderOf(others)
         .then(() => makesBlocks(others))
-        .finally(() => disk('--unfreeze'))
+        .finally(() => setDisk(hosts.dir, leader, 'unfreeze'))
       await makesBlocks(hosts)
     })
 
@@ -236,6 +262,9 @@ journey(
         const said = await journals(hosts)
         expect(said).toContain('The guard has published them again')
         expect(said).toContain('It gives the lead to a member that has read DA')
+        // The witness knows the guard's words.
+        const kinds = new Set((await new GuardJournals(hosts).events()).map(({ kind }) => kind))
+        expect([...kinds].sort()).toEqual(['hand-over', 'lost lead', 'restart', 'submission'])
         const repeated = (await check(hosts)).findings.find(({ id }) => id === 'da-header-repeated')
         expect(repeated?.cure).toMatch(/--evnode\.da\.start_height=\d+$/)
         expect((await onAll(hosts, 'iptables-legacy-save')).join()).not.toMatch(/evha-\d+-da/)

@@ -14,7 +14,11 @@ export interface SetUp<S extends Site> {
 /** What the witness finds after a stage. With `no finality` there is one chain, but the stage has taken away DA or the guards. */
 type Leaves = 'one chain' | 'no chain yet' | 'no finality' | 'a fork'
 
-export type Stage<S> = (name: string, work: (site: S) => Promise<unknown>, leaves?: Leaves) => void
+export type Stage<S> = (
+  name: string,
+  work: (site: S, witness: Witness) => Promise<unknown>,
+  leaves?: Leaves,
+) => void
 
 interface Plan<S extends Site, Name extends string> {
   /** CI runs the first. */
@@ -69,6 +73,7 @@ export function journey<S extends Site, Name extends string>(
               Object.assign(first, { message: first.message + more, stack: first.stack + more })
           })
           await work(site, witness)
+          expect(await witness.unexplained(), 'what guards did without a fault').toEqual([])
         })
 
       test('the set-up', async () => {
@@ -87,7 +92,7 @@ export function journey<S extends Site, Name extends string>(
         if (leaves !== 'one chain') judgeFinality()
         isFinalityDue = leaves === 'one chain'
         step(says, async (site, witness) => {
-          await work(site)
+          await work(site, witness)
           await verdicts[leaves](witness)
         })
       }, name)

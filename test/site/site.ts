@@ -10,6 +10,8 @@ export interface Sources {
   /** The path of a member's Raft log on this machine. */
   raftLogOf(host: string): string
   readonly openDa: Open
+  /** Where `script/hosts` keeps these machines. An embedded lab has none, and runs no guard. */
+  readonly dir?: string
 }
 
 /** The hosts of a chain and its operator's workstation: test hosts, or an embedded lab. */

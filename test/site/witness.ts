@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { heightOf, includedOf } from './blocks.ts'
 import { DaRecord } from './da-record.ts'
+import { healsWithinMs, judgeActions, type Recovery } from './explained.ts'
+import { faultsOf } from './faults.ts'
+import { type Event, GuardJournals } from './guard-actions.ts'
 import { type LoggedBlock, loggedBlocks } from './raft-logs.ts'
 import type { Sources } from './site.ts'
 
@@ -10,7 +13,9 @@ export type Place = (typeof places)[number]
 /** A DA that demands tokens must let this one read. */
 export const witnessToken = 'token-of-the-witness'
 const pageBlocks = 50
-const finalMaxMs = 180_000
+
+const lineOf = ({ atMs, host, kind, said }: Event) =>
+  `${new Date(atMs).toISOString().slice(11, 19)} ${host}, ${kind}: ${said.slice(0, 300)}`
 
 /**
  * Judges a chain by its stores, its Raft logs and DA, in the same way for the stand-in and the real node.
@@ -25,6 +30,9 @@ export class Witness {
   #namespaces: readonly string[] | undefined
   /** A local DA that has restarted may have had these blocks. */
   #forgottenUpTo = 0
+  #journals: GuardJournals | undefined
+  readonly #recoveries: Recovery[] = []
+  readonly #toldOverload = new Set<string>()
 
   constructor(sources: Sources) {
     this.#sources = sources
@@ -54,9 +62,10 @@ export class Witness {
    * Waits until each running node has included a block above the present head. Returns a line for each that has not,
    * and those of `falselyIncluded`. Throws when no node runs.
    */
-  async notFinal(patienceMs = finalMaxMs): Promise<string[]> {
+  async notFinal(patienceMs = healsWithinMs): Promise<string[]> {
     const { names } = this.#sources
-    const deadlineMs = Date.now() + patienceMs
+    const fromMs = Date.now()
+    const deadlineMs = fromMs + patienceMs
     const heads = await Promise.all(names.map((host) => heightOf(this.#sources, host)))
     const running = new Set(names.filter((_, k) => heads[k] !== undefined))
     if (running.size === 0) throw new Error('the witness found no running node')
@@ -70,8 +79,30 @@ export class Witness {
         if (running.has(host) && (included ?? 0) <= head)
           late.push(`the included height of ${host} is ${included ?? 'unknown'}, and has not passed ${head}`)
       }
+      if (late.length === 0 && running.size === names.length)
+        this.#recoveries.push({ fromMs, toMs: Date.now() })
       if (late.length === 0 || Date.now() >= deadlineMs) return [...late, ...(await this.falselyIncluded())]
     }
+  }
+
+  /**
+   * A line for each restart, hand-over or submission by a guard that no fault explains. Once `notFinal` has found all
+   * members final, earlier faults explain nothing more. Prints what it puts down to an overloaded machine.
+   */
+  async unexplained(): Promise<string[]> {
+    const { dir, names } = this.#sources
+    if (dir === undefined) return []
+    this.#journals ??= new GuardJournals({ dir, names })
+    const { unexplained, overload } = judgeActions(
+      await this.#journals.events(),
+      faultsOf(dir),
+      this.#recoveries,
+    )
+    for (const line of overload.map(lineOf).filter((one) => !this.#toldOverload.has(one))) {
+      this.#toldOverload.add(line)
+      process.stderr.write(`the witness puts this down to an overloaded machine: ${line}\n`)
+    }
+    return unexplained.map(lineOf)
   }
 
   /** A line for each node that calls a block included whose header or data DA lacks. */
