@@ -1,6 +1,13 @@
 // Whether a member can poll DA: its build must be able to, and its DA node must accept the requests.
 import { type Command, reads, script } from '../../base/command.ts'
-import { isPolled, plainAddress, polledAddress, pollUser } from '../../evnode/config/da-polling.ts'
+import {
+  fallsBack,
+  isPolled,
+  plainAddress,
+  polledAddress,
+  pollUser,
+  subscribed,
+} from '../../evnode/config/da-polling.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
 import { unitForDaAddress } from '../../evnode/unit/da-address.ts'
@@ -69,7 +76,6 @@ export type DaFollowing = 'polls' | 'subscribes' | null
 
 /** A member follows only at the beginning of a process, because it exits when it loses the lead. */
 const startLines = 2_000
-const [fallsBack, subscribed] = ['falling back to DA polling', 'starting follow loop']
 
 export async function followingOf(
   context: CommonContext,

@@ -3,7 +3,7 @@ import { Secret } from '../../base/secret.ts'
 import { inheritedRoute, shouldPoll } from '../../chain/da/polling.ts'
 import { ownDaSettings, ownRoute } from '../../chain/da/route.ts'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
-import { addressFor } from '../../evnode/config/da-polling.ts'
+import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { type DaRoute, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
@@ -126,6 +126,6 @@ export async function configFrom(context: Context, good: Host, member: Host, had
   }
   const polls = await shouldPoll(context, member, route, await binaryOn(context, good, good.spec.binary))
   const daAddress = addressFor(route.daAddress, polls)
-  const polling = polls || daAddress !== route.daAddress ? { 'da.address': daAddress } : {}
+  const polling = polls || daAddress !== route.daAddress ? { [daAddressKey]: daAddress } : {}
   return mergeConfig(files.configText, { ...moved, ...listeners, ...own, ...da, ...polling }).text
 }

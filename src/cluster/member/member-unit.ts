@@ -1,6 +1,6 @@
 import { daStartPlace } from '../../chain/da/start-height.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
-import { isPolled } from '../../evnode/config/da-polling.ts'
+import { daAddressKey, isPolled } from '../../evnode/config/da-polling.ts'
 import { ownDaKeys } from '../../evnode/config/da-route.ts'
 import { withDaStart } from '../../evnode/unit/da-start.ts'
 import { withoutPermit } from '../../evnode/unit/permit.ts'
@@ -18,7 +18,7 @@ import type { Host } from '../../step/step.ts'
 /** Another member's unit with this node's own values. No flag overrides an address in `configText` that makes it poll DA. */
 export function memberUnit(good: Host, unit: Unit, spec: NodeSpec, configText = ''): RaftUnit {
   const { daAddress } = readConfig(configText)
-  const polling = isPolled(daAddress) ? { 'da.address': daAddress } : {}
+  const polling = isPolled(daAddress) ? { [daAddressKey]: daAddress } : {}
   const bare = parseUnit(withoutPermit(unit.text), unit.dropIns, unit.surroundings)
   const made = raftUnit(bare, {
     home: spec.home,

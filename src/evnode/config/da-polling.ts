@@ -3,6 +3,8 @@
 
 export const pollUser = 'poll@'
 
+export const daAddressKey = 'da.address'
+
 /** Whether the address makes a node poll: it has a login, evha's or the operator's. */
 export const isPolled = (address: string): boolean => /^https?:\/\/[^/?#]*@/.test(address)
 
@@ -15,6 +17,10 @@ export function polledAddress(address: string): string {
 /** The address without evha's user name. */
 export const plainAddress = (address: string): string =>
   address.replace(new RegExp(`^(https?://)${pollUser}(?![^/?#]*@)`), '$1')
+
+/** What a node logs when it polls, and what a follower logs when it subscribes. */
+export const fallsBack = 'falling back to DA polling'
+export const subscribed = 'starting follow loop'
 
 export const addressFor = (address: string, polls: boolean): string =>
   polls ? polledAddress(address) : plainAddress(address)

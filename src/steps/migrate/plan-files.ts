@@ -5,7 +5,7 @@ import { keeperFile } from '../../chain/da/start-height.ts'
 import { dropInFor } from '../../cluster/member/install-base.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
 import { type ConfigChanges, defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
-import { addressFor } from '../../evnode/config/da-polling.ts'
+import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
@@ -130,7 +130,7 @@ async function pollSettings(
   if (daPolls === undefined) return {}
   const { daAddress } = await inheritedRoute(context, host, context.source, live)
   const address = addressFor(daAddress, daPolls.includes(host.spec.name))
-  return address === daAddress ? {} : { 'da.address': address }
+  return address === daAddress ? {} : { [daAddressKey]: address }
 }
 
 function filesFor(

@@ -14,7 +14,7 @@ import { beside, forgetOld } from '../../cluster/member/version/swap.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
-import { addressFor, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
+import { addressFor, daAddressKey, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
 import { routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { changedTogether } from '../../evnode/config/may-differ.ts'
@@ -183,7 +183,7 @@ async function changedDa(context: CommonContext, host: Host, polls?: boolean): P
   const others = Object.entries(routeSettings(route)).filter(
     ([key, value]) => mergeConfig(files.configText, { [key]: value }).diff.length > 0,
   )
-  return { ...Object.fromEntries(others), ...(address === present ? {} : { 'da.address': address }) }
+  return { ...Object.fromEntries(others), ...(address === present ? {} : { [daAddressKey]: address }) }
 }
 
 /** A tag may name another content on each host. */
@@ -255,7 +255,7 @@ async function installConfig(
     lines: [
       ...diff,
       ...moved.map((key) =>
-        key === 'da.address'
+        key === daAddressKey
           ? `evha changes ${host.spec.unit}, whose flag would override ${key}`
           : `${key} is ${config[key]}; evha removes its flag from ${host.spec.unit}`,
       ),
@@ -279,9 +279,9 @@ async function moveFlags(
   const keys = Object.keys(config).filter(
     (key) => (changedTogether.includes(key) || key.startsWith('pruning.')) && without(unitText, key) !== null,
   )
-  const address = config['da.address']
+  const address = config[daAddressKey]
   const forDa = (typeof address === 'string' ? unitTaking(host, files, address) : null) ?? unitText
-  const moved = forDa === unitText ? keys : [...keys, 'da.address']
+  const moved = forDa === unitText ? keys : [...keys, daAddressKey]
   if (moved.length === 0 || unitState.fragmentPath !== unitPath(host.spec)) return []
   const unit = beside(unitPath(host.spec))
   const text = new Secret(keys.reduce((edited, key) => without(edited, key) ?? edited, forDa))

@@ -2,7 +2,7 @@ import { Secret } from '../../../base/secret.ts'
 import { readFutureNode } from '../../../check/preflight/starts/needs.ts'
 import { proveStarts } from '../../../check/preflight/starts/prove.ts'
 import { isIn, probeMembers } from '../../../cluster/members.ts'
-import { polledAddress } from '../../../evnode/config/da-polling.ts'
+import { daAddressKey, polledAddress } from '../../../evnode/config/da-polling.ts'
 import { configValues, withValuesOf } from '../../../evnode/config/text.ts'
 import { flagOverrides, nodeCommand } from '../../../evnode/unit/node-command.ts'
 import { digests, readDigests, readSecretFile } from '../../../host/files/files.ts'
@@ -93,7 +93,7 @@ async function carryEdits(context: MigrationContext): Promise<string[]> {
   const present = await runOk(context, source, readSecretFile(configPath(spec)))
   // The address with which a member polls DA is evha's change, and no edit of the operator.
   const isEdit = (key: string, value: string) =>
-    value !== old.get(key) && (key !== 'da.address' || value !== polledAddress(old.get(key) ?? ''))
+    value !== old.get(key) && (key !== daAddressKey || value !== polledAddress(old.get(key) ?? ''))
   const keys = [...configValues(present)].flatMap(([key, value]) =>
     mayCarry.test(key) && isEdit(key, value) && !(key in flags) ? key : [],
   )
