@@ -87,8 +87,9 @@ function options(shell: Shell, args: readonly string[]): number {
       shell.args = args.slice(i + 1)
       return 0
     }
-    if (!/^[-+][eu]+$/.test(arg)) throw new Error(`the simulated shell does not know set ${arg}`)
+    if (!/^[-+][euC]+$/.test(arg)) throw new Error(`the simulated shell does not know set ${arg}`)
     if (arg.includes('e')) shell.errexit = arg.startsWith('-')
+    if (arg.includes('C')) shell.noclobber = arg.startsWith('-')
     if (arg.includes('u')) shell.nounset = arg.startsWith('-')
   }
   return 0

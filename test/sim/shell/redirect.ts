@@ -61,7 +61,7 @@ export function opened(
 
 /** Changes `inner`. Returns an exit code if that fails. */
 function redirect(
-  { ground }: Shell,
+  { ground, noclobber }: Shell,
   { fd, op }: Redirection,
   target: string,
   io: Io,
@@ -83,6 +83,10 @@ function redirect(
     }
     inner.stdin = { text, path: target }
     return null
+  }
+  if (noclobber && op === '>' && target !== '/dev/null' && ground.readText(target) !== null) {
+    inner.err.write(`sh: cannot create ${target}: File exists\n`)
+    return 2
   }
   const sink = target === '/dev/null' ? nowhere : sinkAt(ground, target, op === '>>')
   if (sink === null) {

@@ -23,6 +23,7 @@ export class Shell {
   args: readonly string[]
   errexit = false
   nounset = false
+  noclobber = false
   status = 0
   /** The last one, `$!`. */
   job: Job | null = null
@@ -44,6 +45,7 @@ export class Shell {
     this.cwd = from.cwd
     this.errexit = from.errexit
     this.nounset = from.nounset
+    this.noclobber = from.noclobber
     this.status = from.status
   }
 
