@@ -104,11 +104,13 @@ is_finality_stuck() { ((lateAge > finalWait << heals && finalIdle > finalWait <<
 may_have_met_repeats() { ((isNewTerm && heals == 0 && lateAge > 0)); }
 has_healthy_successor() { ((finalPeers > 0)) && is_spare; }
 # The successor would repeat headers that are under way. Some batching strategies never show a rest between submissions.
-may_pause_da() { ((isDaIdle || lateAge > (finalWait << heals) + 30)); }
+may_pause_da() { ((isDaIdle || successorAge > 5 * daBlock)); }
 # No height shows that a follower has read headers whose data is still missing. So it waits as long as its last blocks took, and one poll.
 has_read_all() { ((hasReadDa && included >= submittedBoth && headersAge >= readLag + daBlock)); }
 # A follower learns of the last submission with the next block. Without a pause the next one comes before it has read all.
 followers_have_read() { ((pausedAge >= daBlock + 4 && (isPauseReal ? readPeers : finalPeers) > 0)); }
+# The pause itself may have stopped the blocks. One missed answer of a peer does not end it, because each try costs a remedy.
+is_pause_useless() { ((pausedAge > pausedMax || included >= dueHeight || idle > rest + 10)); }
 # The former leader restarts, so the others must be a quorum. Followers that have read DA do not restart meanwhile; any other may.
 may_hand_over() { ((finalPeers >= quorum)) || may_spend_vote; }
 
@@ -116,7 +118,7 @@ may_hand_over() { ((finalPeers >= quorum)) || may_spend_vote; }
 as_stuck_leader() {
   if ((!isDaPaused)); then
     if has_healthy_successor && may_pause_da && may_use_remedy; then choose pause_da; fi
-  elif ! is_spare || ((pausedAge > pausedMax)); then choose resume_da
+  elif is_pause_useless; then choose resume_da
   elif followers_have_read && may_hand_over; then choose hand_over_for_finality; fi
 }
 
@@ -154,9 +156,7 @@ as_leader() {
     choose end_without_da "This member leads, and its DA node does not answer. Another member's does."
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."
-  elif is_finality_stuck; then as_stuck_leader
-  # Its included height rises again, or its blocks have stopped, which the pause may have caused.
-  elif ((isDaPaused)); then choose resume_da
+  elif ((isDaPaused)) || is_finality_stuck; then as_stuck_leader
   elif ! makes_no_block || stalls_for_others; then return 0
   elif ((!waitsForKms)) || may_give_up_on_kms; then
     choose end_stalled "This member leads, and has made no block for $idle s."

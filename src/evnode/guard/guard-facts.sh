@@ -74,6 +74,8 @@ initial_facts() {
   republishAge=999  # since it last tried
   heals=0           # tries to heal at this included height
   isDaIdle=0        # no submission of headers is under way
+  dueHeight=0       # the submitted block for which it waits
+  successorAge=0    # for how long it has been stuck beside a healthy successor
   isDaPaused=0      # the guard keeps this leader from submitting
   pausedAge=0       # since then
   isPauseReal=0     # the host has refused a connection of the node's user to DA

@@ -8,7 +8,7 @@ emptyData=bjQLnP+zepicpUTmu3gKLHiQHT+zNzh2hRGjBhevoB0= sealedMax=6
 
 begin_finality() {
   local height=''
-  dueHeight=0 dueAt=$now includedAt=$now countedAt=0 searchedAt=0 askedTerm=0 settledTerm=0 hasIncluded=0 republishedAt=-999 pausedUntil=0
+  dueAt=$now includedAt=$now countedAt=0 searchedAt=0 askedTerm=0 settledTerm=0 hasIncluded=0 republishedAt=-999 pausedUntil=0
   submittedHeaders=0 headersAt=$now submittedBoth=0 bothAt=$now dueSince=$now lastLag=999 readAllAt=-999 budgetTerm=0
   { read -r heals height < "$volatile/heals"; } 2>/dev/null
   healedAt=${height:-0}
@@ -23,7 +23,7 @@ observe_counters() {
     ask_counter last-submitted-data-height || return
   due=$((number < submittedHeaders ? number : submittedHeaders))
   # The node rests for its batch delay after each submission.
-  isDaIdle=$((submittedHeaders >= stored || submittedHeaders > headersBefore && now - countedAt <= 1))
+  isDaIdle=$((submittedHeaders >= stored || submittedHeaders > headersBefore && now - countedAt <= (daBlock > 3 ? 2 : 1)))
   ((submittedHeaders == headersBefore)) || headersAt=$now
   ((due == submittedBoth)) || submittedBoth=$due bothAt=$now
   ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0 hasIncluded=$((countedAt > 0))
@@ -57,6 +57,7 @@ observe_finality() {
   lateAge=$((included < dueHeight ? now - dueAt : 0)) finalIdle=$((now - includedAt)) headersAge=$((now - headersAt))
   # A member that has met a repeated header would be stuck as the leader too.
   if is_finality_late || [ "$cause" = repeated ]; then hasReadDa=0; fi
+  if [ "$role" = leader ] && is_finality_stuck && has_healthy_successor; then lasts successorAge 1; else lasts successorAge 0; fi
   hasReadAll=0
   if [ "$role" = follower ]; then
     if has_read_all; then hasReadAll=1 readAllAt=$now; fi

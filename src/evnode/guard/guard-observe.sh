@@ -188,7 +188,7 @@ observe_each_second() {
   [[ $hold != none || $disk$client$da != *bad* ]] || isCalm=0
   ((!isCalm || wasCalm)) || { hasFollowerRpc=0 && lasts aloneWithoutDa 0; }
   if ((!isCalm)); then observe_trouble
-  elif is_finality_late; then observe_log_and_peers
+  elif is_finality_late || ((isDaPaused)); then observe_log_and_peers
   else
     voters=0 fitPeers=0 finalPeers=0 readPeers=0
     [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"

@@ -100,7 +100,7 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['it follows', 'role=follower', 'forbid'],
 ])
 
-const notFinal = 'isLive=1 isCalm=1 lateAge=16 finalIdle=16'
+const notFinal = 'isLive=1 isCalm=1 lateAge=16 finalIdle=16 included=50 dueHeight=60'
 const paused = 'isDaPaused=1 isPauseReal=1 pausedAge=10 readPeers=1'
 
 table(
@@ -110,7 +110,8 @@ table(
   [
     ['its headers are confirmed', 'isDaIdle=1', 'pause_da'],
     ['its headers may be under way', '', 'none'],
-    ['it never shows a rest', 'lateAge=46', 'pause_da'],
+    ['it never shows a rest', 'successorAge=31', 'pause_da'],
+    ['it has waited long for a successor, and not yet for a rest', 'lateAge=99 successorAge=1', 'none'],
     ['the height only rises late', 'isDaIdle=1 finalIdle=5', 'none'],
     ['its last hand-over was in vain', 'isDaIdle=1 heals=1', 'none'],
     ['no follower has read DA', 'isDaIdle=1 finalPeers=0', 'none'],
@@ -119,7 +120,9 @@ table(
     ['their DA nodes are late', `${paused} pausedAge=40 readPeers=0 finalPeers=0`, 'none'],
     ['they include blocks, and have not read all', `${paused} pausedAge=40 readPeers=0`, 'none'],
     ['they never read all', `${paused} pausedAge=79 readPeers=0`, 'resume_da'],
-    ['its blocks stop during the pause', `${paused} lateAge=0 idle=7`, 'resume_da'],
+    ['its blocks stop during the pause', `${paused} lateAge=0 idle=12`, 'resume_da'],
+    ['its height rises during the pause', `${paused} included=60`, 'resume_da'],
+    ['its node has missed one question', `${paused} lateAge=0`, 'hand_over_for_finality'],
     ['its host cannot pause', `${paused} isPauseReal=0 readPeers=0`, 'hand_over_for_finality'],
     ['a lost leader explains it, although its budget is spent', 'isDaIdle=1 spent=3', 'pause_da'],
     ['that explains only one try', 'isDaIdle=1 spent=3 explained=1', 'none'],
@@ -128,7 +131,7 @@ table(
     ['they have read', `${paused} isTurn=0`, 'hand_over_for_finality'],
     ['one of them may restart in its turn', `${paused} finalPeers=1 isTurn=0`, 'none'],
     ['the same in its own turn', `${paused} finalPeers=1`, 'hand_over_for_finality'],
-    ['a follower has gone meanwhile', `${paused} voters=1 finalPeers=1`, 'resume_da'],
+    ['a follower has gone meanwhile', `${paused} voters=1 finalPeers=1`, 'none'],
     [
       'its turn does not come',
       'isDaPaused=1 isPauseReal=1 readPeers=1 pausedAge=79 finalPeers=1 isTurn=0',
