@@ -84,8 +84,8 @@ export async function goodDay({ hosts, da, dayMinutes }: Scene): Promise<Outcome
 }
 
 async function sampleOf(hosts: Hosts, sinceMs: number): Promise<Sample> {
-  const read = `systemctl show --value -p InvocationID ev-node evha-guard-ev-node | xargs
-journalctl -q -o cat --since @${Math.floor(sinceMs / 1_000)} -t evha-guard + _SYSTEMD_UNIT=evha-guard-ev-node.service | sed -n '/evha:/p'`
+  const read = `set -o pipefail; systemctl show --value -p InvocationID ev-node evha-guard-ev-node | xargs
+journalctl -q -o cat --since @${Math.floor(sinceMs / 1_000)} SYSLOG_IDENTIFIER=evha-guard + _SYSTEMD_UNIT=evha-guard-ev-node.service | sed -n '/evha:/p'`
   const members = hosts.names.map(async (host): Promise<Member> => {
     const [invocations = '', ...actions] = (await did(hosts, host, read)).stdout.trimEnd().split('\n')
     if (invocations.split(' ').length !== 2) actions.push('its member or its guard does not run')
