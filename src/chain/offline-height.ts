@@ -1,12 +1,12 @@
 import { type Command, changes, reads } from '../base/command.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../evnode/store/store.ts'
-import { asServiceUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
+import { asServiceUser, type KnowsUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import { runCommand, stuck } from '../step/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../step/step.ts'
 
 /** Asks a stopped store for its height, as its service user. */
-export const heightQuestion = (context: StepContext<MemberFacts>, spec: NodeSpec): Command['argv'] =>
+export const heightQuestion = (context: KnowsUser, spec: NodeSpec): Command['argv'] =>
   asServiceUser(serviceUser(context, spec), offlineHeightArgv({ binary: spec.binary, home: spec.home }))
 
 /**

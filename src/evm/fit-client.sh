@@ -2,8 +2,10 @@
 # Takes an execution client back to the store of its stopped node, with the guard's rewind. Prints each block that it took out.
 # $own is the height of the store that drove the client: a head above it may be a block that Raft never committed.
 # No block above $target stays. $notes remembers the result, because a client that is restarted may have its old head again.
+# A command after the parameters asks the store for its height, which then takes the place of both.
 # shellcheck disable=SC2034,SC2154 # guard-rewind.sh shares these variables.
 url=$1 secret=$2 notes=$3 own=$4 target=$5 seconds=$6
+shift 6
 set -u
 export LC_ALL=C
 declare -A setting=([evm.engine-url]=$url [evm.jwt-secret-file]=$secret)
@@ -37,6 +39,12 @@ find_fitting() {
   done
   sync "$notes"
 }
+
+# Opening a store takes time, so it is asked only if the client may be ahead. A running node holds its lock, and keeps its client.
+if (($# > 0)) && read_head && ((top > own)); then
+  [[ $("$@" 2>&1) =~ current\ height\ ([0-9]{1,18})\ is\ already ]] || exit 0
+  own=${BASH_REMATCH[1]} target=${BASH_REMATCH[1]}
+fi
 
 removed=() tries=0
 while read_head && ((top > 1)) && ! fits; do

@@ -1,6 +1,9 @@
 import { type Command, changes, sh } from '../base/command.ts'
+import { heightQuestion } from '../chain/offline-height.ts'
+import type { KnowsUser } from '../host/service-user.ts'
+import type { SeenChain } from '../step/facts.ts'
 import { onEach, orNull, runCommand, whyIn } from '../step/run-command.ts'
-import type { ClientContext, Host } from '../step/step.ts'
+import type { ClientContext, Host, StepContext } from '../step/step.ts'
 import { clientOf } from './execution.ts'
 
 // ev-reth keeps a block that its node's store lacks, and builds on that block's state (node.md: ev-reth). A member's guard takes
@@ -10,30 +13,38 @@ import { clientOf } from './execution.ts'
 interface Heights {
   readonly own?: number | undefined
   readonly target?: number
+  /** Asks the stopped store for both, if the client is above `own`. */
+  readonly question?: readonly string[]
 }
 
 const noLimit = Number.MAX_SAFE_INTEGER
 
 /** Without heights it only repeats an earlier rewind that the client has lost. Empty on a chain without clients. */
 export function rewindClient(
-  context: ClientContext,
+  context: Pick<StepContext<{ check: SeenChain }>, 'facts' | 'run'>,
   host: Host,
-  { own = noLimit, target = noLimit }: Heights,
+  { own = noLimit, target = noLimit, question = [] }: Heights,
   seconds: number,
 ): Command[] {
   const client = clientOf(context, host)
   if (client === null) return []
   const notes = `${host.spec.paths.evha}/runs/${context.run}/rewound`
-  const argv = sh('fit-client.sh', {
-    url: client.engineUrl,
-    secret: client.jwtSecretFile,
-    notes,
-    own,
-    target,
-    seconds,
-  })
+  const { engineUrl: url, jwtSecretFile: secret } = client
+  const argv = sh('fit-client.sh', { url, secret, notes, own, target, seconds }, ...question)
   return [changes('take its execution client back to its store', argv, { timeoutMs: 180_000 })]
 }
+
+/**
+ * For a single sequencer that was stopped. A clean stop within a block deletes that block from the store, but not from the
+ * client (node.md: Path of a block). The store has at least the block `known`.
+ */
+export const afterStop = (context: KnowsUser, { spec }: Host, known = 0): Heights => ({
+  own: known,
+  question: heightQuestion(context, spec),
+})
+
+/** After a reboot a dead-man switch may be up before the execution client. */
+export const clientBootSeconds = 30
 
 /** A client that is being restarted answers within this time. */
 const answerSeconds = 10

@@ -7,8 +7,10 @@ export interface MemberFacts {
   check: { readonly user: string; readonly passphraseFile: string; readonly binarySha256: string }
 }
 
+export type KnowsUser = Pick<StepContext<{ check: Pick<MemberFacts['check'], 'user'> }>, 'facts'>
+
 /** The user the node runs as on this host; empty for root. */
-export function serviceUser(context: Pick<StepContext<MemberFacts>, 'facts'>, spec: NodeSpec): string {
+export function serviceUser(context: KnowsUser, spec: NodeSpec): string {
   return spec.user ?? fact(context, 'check').user
 }
 

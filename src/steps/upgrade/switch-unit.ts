@@ -4,6 +4,7 @@ import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { shellProgram } from '../../base/shell-files.ts'
 import { type NewFile, swapFiles } from '../../cluster/member/version/swap.ts'
+import { afterStop, clientBootSeconds, rewindClient } from '../../evm/fit-client.ts'
 import { restartClientWords } from '../../evm/upgrade/restart-client.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
@@ -72,6 +73,7 @@ function programText(context: UpgradeContext): string {
     )
   const install = (files: 'new' | 'old') =>
     `install_${files}() {\n${restore({ whileRunning: true }, swapFiles('', spec, switchedFiles(context), files, 'stay'))}${remake}\n}`
+  const [fit] = rewindClient(context, context.source, afterStop(context, context.source), clientBootSeconds)
   const values = [
     placeOf(context).state,
     spec.unit,
@@ -85,6 +87,7 @@ function programText(context: UpgradeContext): string {
     install('old'),
     `restore_files() {\n${restore({})}\n}`,
     `restart_client() {\n${client === null ? ':' : quoteAll(restartClientWords(client))}\n}`,
+    `fit_client() {\n${fit === undefined ? ':' : `stop_node\n${quoteAll(fit.argv)}`}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')
 }

@@ -2,8 +2,9 @@
 # Restarts a single sequencer with its new version, and restores the old one unless a block comes within $seconds.
 # A unit runs this, so it ends without a workstation and continues after a power cut.
 # $state has the stage, a height before the restart, one after it, and the last invocation of the new version.
-# evha puts four functions before this code: install_new, install_old, restore_files, which sets edited files aside,
-# and restart_client. If the execution client changes, that one stops the node, and fails unless the client answers again.
+# evha puts five functions before this code: install_new, install_old, restore_files, which sets edited files aside,
+# and two for an execution client. If that changes, restart_client stops the node, and fails unless the client answers again.
+# fit_client stops the node, and takes a block out of the client that the store lacks.
 # shellcheck disable=SC2034,SC2154 # guard-node.sh reads the address and sets $stored.
 state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5
 . atomic-write.sh
@@ -15,6 +16,8 @@ enter() {
   stage=$1
   write_atomic "$state" "$stage $before $after $tried" && sync "${state%/*}"
 }
+# shellcheck disable=SC2317 # fit_client calls it.
+stop_node() { timeout 15 systemctl stop "$unit" || kill_unit "$unit"; }
 about() { systemctl show "$unit" "--property=$1" | cut -d = -f 2; }
 
 # The height that the node reports first may be the old version's, so only a rise counts.
@@ -53,6 +56,7 @@ if [ "$stage" = returning ]; then
   install_old || exit
   # The node's start shows whether the old client works.
   restart_client
+  fit_client
   timeout 15 systemctl restart "$unit" || { kill_unit "$unit"; start_unit "$unit"; }
   enter restored
 fi

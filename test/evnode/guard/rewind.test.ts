@@ -64,7 +64,7 @@ if ${line}; then echo "\${rewound:-}"; else echo "failed: $answer"; fi`)
     return (await outputOf(spawn('bash', ['--norc', '-u', '-c', program]))).stdout.trim()
   }
   /** `ignored`: so many times the client answers VALID for that head, and stays where it is. */
-  const fits = async (own: number, target: number, ignored = { head: 'none', times: 0 }) => {
+  const fits = async (own: number, target: number, ignored = { head: 'none', times: 0 }, storeSays = '') => {
     const curl = `() { if [[ $* == *'"headBlockHash":"${ignored.head}"'* ]] && echo >> ${dir}/ignored && (($(wc -l < ${dir}/ignored) <= ${ignored.times}))
       then echo '{"result":{"status":"VALID"}}'; else command curl "$@"; fi; }`
     const [bash, ...args] = sh('fit-client.sh', {
@@ -76,7 +76,9 @@ if ${line}; then echo "\${rewound:-}"; else echo "failed: $answer"; fi`)
       seconds: 0,
     })
     const { stdout, stderr } = await outputOf(
-      spawn(bash, args, { env: { ...process.env, 'BASH_FUNC_curl%%': curl } }),
+      spawn(bash, [...args, ...(storeSays === '' ? [] : ['echo', storeSays])], {
+        env: { ...process.env, 'BASH_FUNC_curl%%': curl },
+      }),
     )
     return (stdout + stderr).trim()
   }
@@ -152,5 +154,16 @@ test.each([
   expect(await fits(3, 9, { head: String(await client.hashAt(3)), times })).toBe('4')
   expect(await client.height()).toBe(height)
   if (height === 2) await executes(3)
+  expect(await executes(4, 9)).toMatchObject({ transactions: [await transfer(3)] })
+})
+
+test('after a stop within a block the store says how far the client goes back, unless a node has it open', async () => {
+  const { client, executes, fits } = await formerLeader()
+  const afterStop = (known: number, storeSays: string) => fits(known, 1e15, undefined, storeSays)
+  const hasBlock = (height: number) => `Error: current height ${height} is already less than or equal to`
+  expect(await afterStop(0, 'Cannot acquire directory lock')).toBe('')
+  expect(await afterStop(2, hasBlock(4))).toBe('')
+  expect(await client.height()).toBe(4)
+  expect(await afterStop(3, hasBlock(3))).toBe('4')
   expect(await executes(4, 9)).toMatchObject({ transactions: [await transfer(3)] })
 })

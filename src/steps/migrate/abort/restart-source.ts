@@ -5,6 +5,7 @@ import { heightOf } from '../../../chain/head.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { awaitFirstBlock } from '../../../cluster/single/first-block.ts'
 import { clientsBack } from '../../../evm/clients-back.ts'
+import { afterStop, fitClient } from '../../../evm/fit-client.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
 import { fencedFile, putKeyBack } from '../../../host/fence/key-aside.ts'
@@ -15,7 +16,7 @@ import { endRestoring, restoreTried } from '../../../host/start-files/start-file
 import { isUp, killUnit, resetFailed, startUnit, type UnitState } from '../../../host/systemd/systemd.ts'
 import { sourceFilesSeen } from '../../../host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { runOk, stuck, until } from '../../../step/run-command.ts'
+import { orNull, runOk, stuck, until } from '../../../step/run-command.ts'
 import { done, fact, notYet } from '../../../step/step.ts'
 import type { Downtime } from '../../../step/window-figures.ts'
 import { release } from '../../../traffic/intake.ts'
@@ -66,6 +67,12 @@ export const unfence: MigrationStep<'unfence'> = {
   plan: ({ source }) => [`put the key of ${source.spec.name} back, and give it the permit for single mode`],
   apply: async (context) => {
     const { source } = context
+    if (hasWindow(context)) {
+      const heights = afterStop(context, source, context.facts.stopSource?.height)
+      // A client that does not answer may still fit, so the node gets its try.
+      const why = await orNull(context, () => fitClient(context, source, heights, 0))
+      if (why) context.tell(why)
+    }
     // The key comes first, because with the permit systemd may start the unit at any moment.
     await runOk(context, source, putKeyBack(source.spec))
     await runOk(context, source, givePermit(source.spec, 'single', 'durable'))

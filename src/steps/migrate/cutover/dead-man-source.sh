@@ -4,6 +4,7 @@
 #   decide_returned  changes the decision from open to returned and prints it; exit 3 when it was not open
 #   restore_files    restores the files that passed the trial at the gate, and keeps edited ones beside them
 #   end_guard        ends the process that holds the store's lock
+#   fit_client       takes a block out of the execution client that the stopped store lacks
 #   restore_key      puts the signer key back
 #   permit_single    gives the durable permit for single mode
 #   start_sequencer  starts the old unit
@@ -18,6 +19,8 @@ case $? in
     echo "the decision is: $said"
     restore_files || exit 1
     end_guard || exit 1
+    # A client that does not answer may still fit, so the node gets its try.
+    fit_client
     restore_key || exit 1
     permit_single || exit 1
     start_sequencer || exit 1

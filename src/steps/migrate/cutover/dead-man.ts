@@ -1,4 +1,5 @@
 import { reads, script } from '../../../base/command.ts'
+import { afterStop, clientBootSeconds, rewindClient } from '../../../evm/fit-client.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
 import { watching } from '../../../host/dead-man/script.ts'
 import { changeDecision, type DecisionKey } from '../../../host/fence/decision.ts'
@@ -28,6 +29,7 @@ export function watchScript(context: MigrationContext, host: Host, key: Decision
     decide_returned: changeDecision(spec, ['open'], 'returned', key),
     restore_files: restoreTried(context, spec, filesOf.sequencer),
     end_guard: context.ops.endOfDetached(storeLockDir(context)),
+    fit_client: rewindClient(context, host, afterStop(context, host), clientBootSeconds),
     restore_key: putKeyBack(spec),
     permit_single: givePermit(spec, 'single', 'durable'),
     start_sequencer: startAgain(spec.unit),

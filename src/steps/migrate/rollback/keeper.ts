@@ -1,5 +1,5 @@
 import { changes, reads, script } from '../../../base/command.ts'
-import { rewindClient } from '../../../evm/fit-client.ts'
+import { clientBootSeconds, rewindClient } from '../../../evm/fit-client.ts'
 import { armDeadMan, extendDeadline, keyOf } from '../../../host/dead-man/commands.ts'
 import { deadManFiles, deadManUnit } from '../../../host/dead-man/place.ts'
 import { watching } from '../../../host/dead-man/script.ts'
@@ -21,9 +21,6 @@ import { goingAlone } from './return-to-single.ts'
 
 /** Distinguishes this rollback from an earlier one of the same run. */
 const rollbackOf = ({ facts }: MigrationContext) => `rollback ${facts.weighRollback?.atMs ?? 0}`
-
-/** After a reboot the keeper may be up before the execution client. */
-const clientBootSeconds = 30
 
 /** Arms the keeper of a host, in place of any earlier dead-man, even one that has acted. */
 export async function armKeeper(context: MigrationContext, host: Host): Promise<void> {
