@@ -100,7 +100,7 @@ journalctl -q -o cat --since @${Math.floor(sinceMs / 1_000)} SYSLOG_IDENTIFIER=e
 /** From the member's disk. `CurrentTerm` is the first key of Raft's bucket `conf`. */
 const termOf = (hosts: Hosts, host: string): Promise<number> =>
   until(`the term of ${host}`, async () => {
-    const file = readFileSync(hosts.raftLogOf(host))
+    const file = readFileSync(hosts.raftLogOf(host).replace(/log\.db$/, 'stable.db'))
     const read: ReadRanges = async (all) => all.map(({ at, length }) => file.subarray(at, at + length))
     // The running node may have reused a page meanwhile.
     const term = (await lastEntries(read, 'conf', { max: 10, headBytes: 8 }).catch(() => [])).at(-1)
