@@ -104,7 +104,8 @@ is_finality_stuck() { ((lateAge > finalWait << heals && finalIdle > finalWait <<
 may_have_met_repeats() { ((isNewTerm && heals == 0 && lateAge > 0)); }
 has_healthy_successor() { ((finalPeers > 0)) && is_spare; }
 # The successor would repeat headers that are under way. Some batching strategies never show a rest between submissions.
-may_pause_da() { ((isDaIdle || successorAge > 5 * daBlock)); }
+# A rest with headers and data at one height is best: a new leader may forget what it has read and not included (known-problems.md: 11).
+may_pause_da() { ((isDaLevel || isDaIdle && successorAge > 4 * daBlock || successorAge > 8 * daBlock)); }
 # No height shows that a follower has read headers whose data is still missing. So it waits as long as its last blocks took, and one poll.
 has_read_all() { ((hasReadDa && included >= submittedBoth && headersAge >= readLag + daBlock)); }
 # A follower learns of the last submission with the next block. Without a pause the next one comes before it has read all.

@@ -74,6 +74,7 @@ initial_facts() {
   republishAge=999  # since it last tried
   heals=0           # tries to heal at this included height
   isDaIdle=0        # no submission of headers is under way
+  isDaLevel=0       # the same, and headers and data are submitted up to the same block
   dueHeight=0       # the submitted block for which it waits
   successorAge=0    # for how long it has been stuck beside a healthy successor
   isDaPaused=0      # the guard keeps this leader from submitting

@@ -24,7 +24,7 @@ keep_filter() {
 keep_notes() {
   note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--}"
   # The last value is the time for a cure: to notice it, to wait for a rest, to pause, and for the next leader to count.
-  note finality "$finalIdle $heals $spent $remedies $((pausedMax + 5 * daBlock + 72))"
+  note finality "$finalIdle $heals $spent $remedies $((pausedMax + 8 * daBlock + 54))"
   ((stored > noted)) || return 0
   note highest "$highest"
   # A wrong state ends the node at the next block that it takes.

@@ -25,6 +25,8 @@ observe_counters() {
   # The node rests for its batch delay after each submission.
   isDaIdle=$((submittedHeaders >= stored || submittedHeaders > headersBefore && now - countedAt <= (daBlock > 3 ? 2 : 1)))
   ((submittedHeaders == headersBefore)) || headersAt=$now
+  # The count of data passes empty blocks by itself.
+  isDaLevel=$(((number == submittedHeaders || number >= stored - 1) && (isDaIdle || 2 * (now - headersAt) < daBlock)))
   ((due == submittedBoth)) || submittedBoth=$due bothAt=$now
   ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0 hasIncluded=$((countedAt > 0))
   countedAt=$now
