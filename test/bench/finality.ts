@@ -1,16 +1,16 @@
 // Whether blocks become final again: `script/bench finality`. Three hosts behind a slow DA, three transactions a second through
 // evha's proxy, and a full node that nobody touches. Each part has new hosts, and the first miss ends the bench.
 
-import { cpSync, mkdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { type Released, releasedEvha, releases } from '../embedded/released-evha.ts'
+import { releasedEvha, releases } from '../embedded/released-evha.ts'
 import { type Hosts, hostsOf, startHosts, type Wish } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
 import { includesHead } from '../site/blocks.ts'
 import { withLogs } from '../site/keep-logs.ts'
 import { migrates } from '../site/operator.ts'
+import { builtEvha } from './built-evha.ts'
 import { intake } from './faults-old.ts'
 import { strikeLeaders } from './finality-faults.ts'
 import { killBesideLateDa } from './finality-late.ts'
@@ -42,14 +42,6 @@ const faults = values.faults ?? ((planned ?? late) === undefined && !restore && 
 const random = new Random(Number(values.seed))
 const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, readLateMs: 0, frozenAt: 0 }
 const wishFor = (main: string): Wish => ({ intake, slowDa, evhaMs: 900_000, main })
-
-/** A copy, because the start of another bench builds `dist` anew. Its imports resolve below node_modules. */
-function builtEvha(): Pick<Released, 'main' | 'remove'> {
-  const top = join(import.meta.dirname, '..', '..')
-  const dir = join(top, 'node_modules', '.cache', `evha-built-${process.pid}`)
-  for (const name of ['dist', 'package.json']) cpSync(join(top, name), join(dir, name), { recursive: true })
-  return { main: join(dir, 'dist', 'cli', 'main.js'), remove: () => rmSync(dir, { recursive: true }) }
-}
 
 /** Hosts that were kept have had all but the `work`. */
 interface Part {

@@ -78,7 +78,7 @@ export class SlowCalls {
 
   async #lateHead(): Promise<number> {
     const answer = await this.#pass('{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}')
-    this.#heads.push({ atMs: Date.now(), height: Number(/"height":"?(\d+)/.exec(answer)?.[1]) })
+    this.#heads.push({ atMs: Date.now(), height: Number(/"height":"?([1-9]\d*)/.exec(answer)?.[1]) })
     while ((this.#heads[1]?.atMs ?? Number.POSITIVE_INFINITY) <= Date.now() - this.manner.readLateMs)
       this.#heads.shift()
     return this.#heads[0]?.height ?? 0
