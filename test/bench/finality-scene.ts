@@ -28,6 +28,7 @@ export class Scene {
   readonly users: Users
   readonly #openProxy: Open
   #repeatsTold = 0
+  #earlierActions: readonly string[] = []
 
   constructor(hosts: Hosts) {
     this.hosts = hosts
@@ -96,6 +97,12 @@ export class Scene {
     return repeats
   }
 
+  /** For hosts that an earlier run has kept: this run does not know that run's faults. */
+  async forgetEarlierRun(): Promise<void> {
+    await this.newRepeats()
+    this.#earlierActions = await this.witness.unexplained()
+  }
+
   /** Prints one line, keeps the journals, and throws when one of `missed` is true or a height was signed twice. */
   async tell(
     name: string,
@@ -110,7 +117,7 @@ export class Scene {
     const misses = Object.entries({ ...missed, 'signed twice': twice > 0 }).flatMap(([what, is]) =>
       is ? [what] : [],
     )
-    misses.push(...(await this.witness.falselyIncluded()), ...(await this.witness.unexplained()))
+    misses.push(...(await this.witness.falselyIncluded()), ...(await this.witness.unexplained()).filter((one) => !this.#earlierActions.includes(one)))
     const at = new Date(sinceMs).toISOString().slice(11, 19)
     process.stdout.write(`${JSON.stringify({ name, at, ...figures, twice, included, misses })}\n`)
     await this.#keep(name, sinceMs)

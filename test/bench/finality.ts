@@ -63,7 +63,7 @@ async function part(main: string, { beforeUsers, setUp, work }: Part): Promise<v
     }
     scene = new Scene(hosts)
     await scene.da.set(slowDa)
-    await (keptDir === undefined ? setUp?.(scene) : scene.newRepeats())
+    await (keptDir === undefined ? setUp?.(scene) : scene.forgetEarlierRun())
     await work(scene)
   } catch (thrown) {
     throw thrown instanceof Miss ? thrown : await withLogs(thrown, hosts)
