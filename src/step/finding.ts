@@ -27,7 +27,7 @@ export const everyNode = 'every node'
 export interface Fix {
   /** In this order; each is safe to repeat. */
   readonly commands: readonly (readonly [string, ...string[]])[]
-  /** A file that they read from their standard input, because it is too long for an argument. */
+  /** A file that the first one reads from its standard input, because it is too long for an argument. */
   readonly stdin?: string
   /** The command that undoes it. */
   readonly undo: string

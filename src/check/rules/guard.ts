@@ -1,4 +1,6 @@
 import { duration } from '../../base/time-words.ts'
+import { keeperFile, writeDaStart } from '../../chain/da/start-height.ts'
+import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardSilenceMaxMs, remediesMax } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
@@ -90,10 +92,16 @@ export const guardRules: readonly Rule[] = [
 ]
 
 /** A member with the files of a single sequencer gets its guard from `repair`. */
-function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] {
+function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSettings): Finding[] {
   if (guardDrift === null || damage === 'raft') return []
   const { guard, dropIn } = guardFiles(spec)
   const { argv, stdin } = installGuard(spec)
+  // The unit's other two scripts that run as root are of the same release as its guard.
+  const keeper = keeperFile(spec)
+  const renewals = [
+    ...(fence === 'installed' ? [installMemberFence(spec).argv] : []),
+    ...(hasKeeper ? [writeDaStart('', keeper.path, keeper.text).argv] : []),
+  ]
   return [
     {
       ...(guardDrift === dropIn ? blocks : warns)(
@@ -107,7 +115,7 @@ function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] 
         `${guardDrift} is missing or differs`,
       ),
       fix: {
-        commands: [argv],
+        commands: [argv, ...renewals],
         stdin: String(stdin),
         undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
       },

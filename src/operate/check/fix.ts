@@ -108,9 +108,9 @@ function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Chan
 
 /** Runs one fix up to its first failure; null when all of it succeeded. */
 async function whyNotDone({ remote }: Host, { commands, stdin }: Fix): Promise<string | null> {
-  // A fix may install a package.
-  const options = { timeoutMs: 180_000, ...(stdin === undefined ? {} : { stdin }) }
-  for (const argv of commands) {
+  for (const [k, argv] of commands.entries()) {
+    // A fix may install a package.
+    const options = { timeoutMs: 180_000, ...(stdin === undefined || k > 0 ? {} : { stdin }) }
     try {
       const ended = await remote.run(changes(`fix: ${argv.join(' ')}`, argv, options))
       if (ended.kind === 'unknown') return `not known whether this worked: ${ended.message}`
