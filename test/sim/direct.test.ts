@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { authorizedKeys } from './direct.ts'
 import { simulate } from './simulate.ts'
 
-/** One simulated source in ten has no ssh client, and relays. With this seed it has one. */
 const seed = 5
 
 /** How many streams came in from another host, and how many keys were found in a peer's file. */
@@ -17,6 +16,7 @@ async function seeded(faults: Parameters<typeof simulate>[0]['faults'] = []) {
     faults,
     quiet: true,
     prepare: (sim) => {
+      sim.withoutSshClient = 0
       for (const { inlets } of sim.hosts) {
         const set = inlets.set.bind(inlets)
         inlets.set = (path, stream) => {

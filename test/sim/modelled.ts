@@ -89,7 +89,6 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
   ])
 }
 
-/** $1 binary. */
 /** A binary with the text `v1.1.3` lacks the flags of later releases. */
 const about = (binary: string) => [
   'version testapp simulated ',
@@ -97,6 +96,7 @@ const about = (binary: string) => [
   ...(binary.includes('v1.1.3') ? neededFlags : askedFlags).map((flag) => `flag ${flag}`),
 ]
 
+/** $1 binary. */
 const binaryThere: Model = ({ files }, [binary = '']) => {
   const text = files.read(binary)
   return ok(text === null ? '' : `binary ${sha256(text)}\n${about(text).join('\n')}\n`)

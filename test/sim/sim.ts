@@ -66,6 +66,8 @@ export class Sim {
   lastState = ''
   /** DA accepts every question and answers none. */
   daIsSilent = false
+  /** The chance that a source has no ssh client, and relays. */
+  withoutSshClient = 0.1
   /** DA answers Basic auth with 401. */
   daRefusesLogin = false
   /** Hosts that the operator's workstation cannot reach. */
