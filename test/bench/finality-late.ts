@@ -23,9 +23,12 @@ export async function killBesideLateDa(scene: Scene, count: number, random: Rand
   const { hosts, da } = scene
   await da.set({ readLateMs })
   await sleep(3 * readLateMs)
-  const [late = 0, present = 0] = await Promise.all([7_980, portBehindProxy].map((port) => daHeadAt(hosts, port)))
+  const [late = 0, present = 0] = await Promise.all(
+    [7_980, portBehindProxy].map((port) => daHeadAt(hosts, port)),
+  )
   // The local DA makes a block each second.
-  if (!(present - late >= readLateMs / 1_000 - 2)) throw new Error(`DA is not late: it shows ${late} of ${present}`)
+  if (!(present - late >= readLateMs / 1_000 - 2))
+    throw new Error(`DA is not late: it shows ${late} of ${present}`)
   for (let k = 1; k <= count; k++) {
     const [beganMs, host] = [Date.now(), await leaderOf(hosts)]
     await strike(hosts, 'kill', host, random, () => sleep(random.between(0, 6_000)))

@@ -117,7 +117,10 @@ export class Scene {
     const misses = Object.entries({ ...missed, 'signed twice': twice > 0 }).flatMap(([what, is]) =>
       is ? [what] : [],
     )
-    misses.push(...(await this.witness.falselyIncluded()), ...(await this.witness.unexplained()).filter((one) => !this.#earlierActions.includes(one)))
+    misses.push(
+      ...(await this.witness.falselyIncluded()),
+      ...(await this.witness.unexplained()).filter((one) => !this.#earlierActions.includes(one)),
+    )
     const at = new Date(sinceMs).toISOString().slice(11, 19)
     process.stdout.write(`${JSON.stringify({ name, at, ...figures, twice, included, misses })}\n`)
     await this.#keep(name, sinceMs)

@@ -144,7 +144,12 @@ const hosts = names.map(
 /** A watch over the chain; time passes only while the watch waits. */
 function watching(chain: FakeChain) {
   const facts = {
-    check: { chainId: 'demo', proposerAddress: proposer.address, daNamespace: '00', daAddress: 'http://127.0.0.1:7980' },
+    check: {
+      chainId: 'demo',
+      proposerAddress: proposer.address,
+      daNamespace: '00',
+      daAddress: 'http://127.0.0.1:7980',
+    },
     arm: { daHeight: 0 },
     fence: { noted: { height: startHeight } },
   }

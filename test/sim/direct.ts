@@ -42,7 +42,8 @@ export function directScripts(spec: NodeSpec): readonly (readonly [string, Model
 }
 
 const make: Model = (host, [dir = '']) => {
-  if (host.sim.random.chance(host.sim.withoutSshClient)) return { code: noWay.noClient, out: '', err: 'there is no ssh client\n' }
+  if (host.sim.random.chance(host.sim.withoutSshClient))
+    return { code: noWay.noClient, out: '', err: 'there is no ssh client\n' }
   host.files.remove(dir)
   host.files.makeDirs(dir)
   const key = createHash('sha256').update(String(host.sim.random.next())).digest('base64')

@@ -5,7 +5,9 @@ import { withLibraries } from '../../../src/base/shell-files.ts'
 import { type Facts, type Guard, guard, type StartFacts } from '../../../src/machine/proof/cluster/guard.ts'
 import { blocksMax, holds } from '../../../src/machine/proof/cluster/members.ts'
 
-const bashGuard = withLibraries('unit=u raftHost=h raftPort=1\n. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh')
+const bashGuard = withLibraries(
+  'unit=u raftHost=h raftPort=1\n. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh',
+)
 
 /** The facts that the model lacks: a connected member with a working disk, client and DA, beside two peers. */
 const sound = `quorum=2 rest=1 blockWait=5 isCutOff=0 wasHeld=1 isLogRead=1 isOwnTerm=1 listens=1 disk=ok client=ok da=ok
