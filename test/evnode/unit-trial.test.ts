@@ -88,7 +88,7 @@ test("commands before the node run in the host's own network, without the node",
 test('the node runs in isolation with its own home, and later commands run beside it', () => {
   expect(unitValue(alone, 'Service', 'PrivateNetwork')).toBe('yes')
   expect(of(alone, 'ExecStartPre')).toEqual([
-    "+/bin/sh -c 'PATH=/usr/sbin:/usr/bin:/sbin:/bin; ip link set lo up; ip addr add 10.0.0.2/32 dev lo'",
+    "+/bin/sh -c 'ip link set lo up; ip addr add 10.0.0.2/32 dev lo'",
   ])
   expect(of(alone, 'ExecCondition')).toEqual([])
   expect(unitValue(alone, 'Service', 'NetworkNamespacePath')).toBeUndefined()

@@ -98,7 +98,7 @@ export function aloneUnit(unit: Unit, input: TrialInput): string {
     ...(tellsWhenUp ? ['Type=notify', 'NotifyAccess=all'] : []),
     ...(raftDir === undefined ? [] : [`Environment=${execQuote(`EVHA_RAFT_DIR=${raftDir}`)}`]),
     'PrivateNetwork=yes',
-    `ExecStartPre=+/bin/sh -c 'PATH=/usr/sbin:/usr/bin:/sbin:/bin; ip link set lo up; ${adds.join('; ')}'`,
+    `ExecStartPre=+/bin/sh -c 'ip link set lo up; ${adds.join('; ')}'`,
     `ExecStart=${execAlone(unit, input)}`,
     `RuntimeMaxSec=${trialSeconds}`,
     'StandardOutput=journal',
