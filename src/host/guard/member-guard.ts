@@ -168,8 +168,15 @@ const pauseCommand = (what: string, task: 'begin' | 'end') => (spec: NodeSpec) =
     what,
     [
       'bash',
-      ...['-c', withLibraries('. pause-da.sh'), 'bash', task],
-      ...[spec.unit, spec.binary, spec.home, asRaftSendsIt(spec.address), String(spec.raftPort)],
+      '-c',
+      withLibraries('. pause-da.sh'),
+      'bash',
+      task,
+      spec.unit,
+      spec.binary,
+      spec.home,
+      asRaftSendsIt(spec.address),
+      String(spec.raftPort),
     ],
     { timeoutMs: 30_000 },
   )
