@@ -113,7 +113,12 @@ export async function foundEvmStack(hosts: Hosts): Promise<void> {
   }
   for (const [name, text] of Object.entries(files))
     await did(hosts, 'node-1', `install -D -m 600 /dev/stdin ${stack.folder}/${name}`, text)
-  await did(hosts, 'node-1', `cd ${stack.folder} && docker compose up -d`)
+  // The sequencer gets a lower address than its client, which would take that address if both were restarted.
+  await did(
+    hosts,
+    'node-1',
+    `cd ${stack.folder} && docker compose up -d ${stack.service} && docker compose up -d`,
+  )
   await until('blocks of the container', async () => {
     const { stdout, stderr } = await hosts.on('node-1', `docker logs ${stack.container}`)
     return (stdout + stderr).split('produced block').length > 3 || undefined

@@ -74,13 +74,16 @@ journey('installed clients', { setUps }, (stage, setUp) => {
     })
 
   if (setUp === 'compose')
-    stage('a client that a shell has started without exec ends cleanly for a new flag', async (hosts) => {
-      const old = (await inProject(hosts, 'docker compose ps -q ev-reth')).trim()
-      await ends(hosts, 0, 'restart RUNBOOK --client-flag txpool.max-account-slots=999', 'restart')
-      const exits = `docker events --since 10m --until 0s -f container=${old} -f event=die --format '{{.Actor.Attributes.exitCode}}'`
-      expect(await inProject(hosts, exits), 'Docker kills with 137').toBe('0\n')
-      await makesBlocks(hosts, 'node-1')
-    })
+    stage(
+      'a client that a shell has started without exec ends cleanly for a new flag, and the full node goes on',
+      async (hosts) => {
+        const old = (await inProject(hosts, 'docker compose ps -q ev-reth')).trim()
+        await ends(hosts, 0, 'restart RUNBOOK --client-flag txpool.max-account-slots=999', 'restart')
+        const exits = `docker events --since 10m --until 0s -f container=${old} -f event=die --format '{{.Actor.Attributes.exitCode}}'`
+        expect(await inProject(hosts, exits), 'Docker kills with 137').toBe('0\n')
+        await fullNodeFollows(hosts)
+      },
+    )
 
   stage(
     'each new member gets a client with its own secret, and no transfer to the old address is lost',

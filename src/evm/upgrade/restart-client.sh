@@ -3,15 +3,18 @@
 # as long as the client's process lives: a new build may convert its database first.
 # The node is stopped first, so that the lead moves; with `start` it runs again in the end, whatever has happened.
 set -eu
-node=$1 afterwards=$2 unit=$3 container=$4 url=$5 seconds=$6 stop=$7
-shift 7
+node=$1 afterwards=$2 unit=$3 container=$4 url=$5 seconds=$6 stop=$7 held=$8
+shift 8
 . unit-control.sh
 . client-lives.sh
 . client-signal.sh
+. keep-address.sh
 # evha may be gone meanwhile.
 trap '' HUP PIPE
-if [ "$afterwards" = start ]; then trap 'start_unit "$node"' EXIT; fi
+atRisk=$(container_at_risk "$held" "$container" || :)
+trap 'free_address "$atRisk"; [ "$afterwards" != start ] || start_unit "$node"' EXIT
 [ -z "$node" ] || systemctl stop "$node"
+[ -z "$atRisk" ] || keep_address "$atRisk" $((seconds + stop)) || :
 [ -z "$container" ] || stop_behind_shell "$container" "$stop" || :
 [ -z "$unit" ] || systemctl reset-failed "$unit" 2> /dev/null || :
 if "$@"; then

@@ -28,9 +28,17 @@ export interface ClientRestart {
   readonly client: ExecutionClient
   readonly node: string
   readonly afterwards: 'start' | 'stay'
+  /** For a single sequencer: the file that would name its container. */
+  readonly held?: string
 }
 
-export const restartClientWords = ({ own, client, node, afterwards }: ClientRestart): Command['argv'] =>
+export const restartClientWords = ({
+  own,
+  client,
+  node,
+  afterwards,
+  held = '',
+}: ClientRestart): Command['argv'] =>
   sh(
     'restart-client.sh',
     {
@@ -41,6 +49,7 @@ export const restartClientWords = ({ own, client, node, afterwards }: ClientRest
       url: client.ethUrl,
       seconds: clientStartMaxMs / 1_000,
       stop: stopSeconds,
+      held,
     },
     ...own.restart,
   )

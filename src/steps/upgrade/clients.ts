@@ -11,6 +11,8 @@ import {
   seeNewClient,
 } from '../../evm/upgrade/restart-client.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { containerFiles } from '../../host/container/launcher.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import { askedOf, type UpgradeContext } from './facts.ts'
@@ -33,7 +35,9 @@ export async function peersWithClients(
 export function restartOf(context: UpgradeContext, host: Host): ClientRestart | null {
   const [own, client] = [context.facts.installVersion?.clients?.[host.spec.name], clientOf(context, host)]
   if (own === undefined || client === null) return null
-  return { own, client, node: host === context.source ? host.spec.unit : '', afterwards: 'stay' }
+  if (host !== context.source) return { own, client, node: '', afterwards: 'stay' }
+  const { held } = containerFiles(containerDir(host.spec))
+  return { own, client, node: host.spec.unit, afterwards: 'stay', held }
 }
 
 export const clientFiles = (context: UpgradeContext, host: Host) =>
