@@ -1,6 +1,6 @@
-import { type EvhaError, usage } from '../../base/errors.ts'
+import { blocked, type EvhaError, usage } from '../../base/errors.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
-import type { DriveOptions, RunEnd } from '../../run/api.ts'
+import type { CheckReport, DriveOptions, RunEnd } from '../../run/api.ts'
 import { startRun } from '../../run/drive/drive.ts'
 import { goesOnFrom } from '../../run/graph-hash.ts'
 import { migration } from '../../run/procedures/migrate.ts'
@@ -29,8 +29,8 @@ async function refuseMoved(plan: SavedPlan, options: DriveOptions): Promise<void
   ]
   if (here.length > 0) throw voided(here, plan)
   const moved = await afterCheck(runbook, options.passphraseOf, async ({ report, seen }) => {
-    // The run itself reports obstacles, because it looks again.
-    if (!report.ok || seen === null) return []
+    // An obstacle may be gone when the run inspects the hosts, so no run begins without the comparison.
+    if (seen === null) throw uncompared(report)
     return [...worldMoved(plan, seen), ...(await chainMoved(plan, seen.context))]
   })
   if (moved.length > 0) throw voided(moved, plan)
@@ -57,10 +57,25 @@ function worldMoved(
 /** The live chain must still have the planned head. */
 async function chainMoved({ world }: SavedPlan, context: StepContext): Promise<string[]> {
   const { height, hash } = world.head
-  const now = (await heightOf(context, context.source)) ?? 0
+  const now = await heightOf(context, context.source)
+  if (now === null)
+    throw blocked(
+      `${context.source.spec.name} does not report its head, so evha cannot compare the chain with the plan`,
+      again,
+    )
   if (now < height) return [`the chain ends at block ${now}, below the planned ${height}`]
   const found = await hashAt(context, context.source, height)
   return found === hash ? [] : [`block ${height} of the chain is not the block for which the plan was made`]
+}
+
+const again = '`evha check RUNBOOK` says why; then type the command again'
+
+function uncompared({ findings, isCluster, chain }: CheckReport): EvhaError {
+  const [first] = findings.filter(({ level }) => level === 'blocks')
+  if (isCluster)
+    return blocked(`${chain} is a cluster already`, 'there is nothing to migrate: evha check RUNBOOK')
+  const why = first === undefined ? '' : `: ${first.host}: ${first.what}`
+  return blocked(`evha cannot compare the hosts with the plan${why}`, first?.cure ?? again)
 }
 
 function voided(moved: readonly string[], plan: SavedPlan): EvhaError {
