@@ -52,9 +52,7 @@ while read_head && ((top > 1)) && ! fits; do
   find_fitting
   # One rewind for all blocks: ev-reth has crashed at a second one that followed at once.
   if rewind_to "$hash"; then break; fi
-  # A busy ev-reth may stay on the detour. If it still does, the next round goes one block lower, which the node executes again.
+  # If the client has stayed on the detour, the next round goes one block lower, which the node executes again.
   refusal=$answer
-  sleep 1
-  forkchoice "$hash"
 done
 for top in "${!removed[@]}"; do echo "$top"; done

@@ -62,5 +62,11 @@ rewind_to() {
   build_detour "$parent" && submit_detour || return
   # A call without an answer may have moved the head too.
   forkchoice "$detour"
-  forkchoice "$parent" && ask_engine eth_getBlockByNumber '"latest",false' && [[ $answer == *"\"hash\":\"$parent\""* ]]
+  # ev-reth takes the block for one of its own chain, and stays on the detour, until it has removed that block from its disk.
+  for _ in {1..20}; do
+    forkchoice "$parent" && ask_engine eth_getBlockByNumber '"latest",false' || return
+    [[ $answer != *"\"hash\":\"$parent\""* ]] || return 0
+    sleep 0.25
+  done
+  return 1
 }

@@ -147,8 +147,8 @@ test('before a single sequencer starts, one block above its own store goes, and 
 })
 
 test.each([
-  [1, 3],
-  [9, 2],
+  [3, 3],
+  [99, 2],
 ])('a client that stays on the detour %i times ends at block %i of the chain', async (times, height) => {
   const { client, executes, fits } = await formerLeader()
   expect(await fits(3, 9, { head: String(await client.hashAt(3)), times })).toBe('4')
