@@ -37,7 +37,7 @@ groups:
       # A login without sudo cannot read how often the node submits, so there a growing lag counts.
       - alert: EvhaDaStalled
         expr: |
-          (evha_finding{id=~"da-not-submitted|da-inclusion-stuck", severity="blocks"}
+          (evha_finding{id=~"da-not-submitted|da-inclusion-stuck|da-blobs-lost", severity="blocks"}
             or (min_over_time(evha_da_lag_blocks[5m]) > evha_da_lag_blocks offset 10m + 100
               and on (job, instance) evha_finding{id="no-sudo"}))
           * on (job, instance) group_left (runbook) evha_watch_info
@@ -50,7 +50,7 @@ groups:
       # Every blocker that has no alert of its own.
       - alert: EvhaBlocker
         expr: |
-          (evha_finding{severity="blocks", id!~"chain-.*|member-.*|host-lost|signs-alone|guard-leaked|da-contradicts|da-not-submitted|da-inclusion-stuck|not-checked"})
+          (evha_finding{severity="blocks", id!~"chain-.*|member-.*|host-lost|signs-alone|guard-leaked|da-contradicts|da-not-submitted|da-inclusion-stuck|da-blobs-lost|not-checked"})
           * on (job, instance) group_left (runbook) evha_watch_info
         for: 2m
         labels: { severity: critical }
@@ -71,7 +71,7 @@ groups:
 
       - alert: EvhaMemberAtRisk
         expr: |
-          (evha_finding{severity="warns", id=~"guard-missing|member-behind|da-inclusion-stuck"})
+          (evha_finding{severity="warns", id=~"guard-missing|member-behind|da-inclusion-stuck|da-blobs-lost"})
           * on (job, instance) group_left (runbook) evha_watch_info
         for: 10m
         labels: { severity: warning }

@@ -3,7 +3,8 @@ import { byRestart, type DaAccess, inspectAccess, slowestMs, submitBlockerIn } f
 import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
 import { placeOf } from '../chain/da/outlook.ts'
 import { highest, progressOf, untilFollowersRead, untilSubmitted } from '../chain/da/progress.ts'
-import type { DaContext } from '../chain/da/route.ts'
+import { type DaContext, ownRoute } from '../chain/da/route.ts'
+import { lastBlobsOn } from '../chain/da/stalls.ts'
 import { isPolled } from '../evnode/config/da-polling.ts'
 import { daTripsToStart } from '../evnode/da.ts'
 import { configOn } from '../host/systemd/started-node.ts'
@@ -33,14 +34,26 @@ const accessOf = async (context: DaContext, host: Host): Promise<DaAccess> =>
 
 const blockerOf = (access: DaAccess | null): Finding | undefined => submitBlockerIn(access?.findings ?? [])
 
-/** The lines of a gate before a leader is touched, and the answer time of the slowest DA node. */
+/**
+ * The lines of a gate before a leader is touched, and the answer time of the slowest DA node. The members in `changing`
+ * are judged by the runbook's route, which they are about to get.
+ */
 export async function daEvidence(
   context: DaContext,
   cluster: Led,
+  changing: readonly Host[] = [],
 ): Promise<{ rows: GateEvidence['evidence']; answerMs: number }> {
   const { members } = cluster
   const [all, progress, config] = await Promise.all([
-    Promise.all(members.map((host) => accessOf(context, host))),
+    Promise.all(
+      members.map(async (host) => {
+        const present = await configOn(context, host)
+        const route = { ...present, ...(changing.includes(host) ? await ownRoute(context, host) : {}) }
+        const access = await inspectAccess(context, host, route, byRestart)
+        const isMoved = access.head.kind === 'ok' && placeOf(route) !== placeOf(present)
+        return { ...access, lacksBlobs: isMoved && (await lastBlobsOn(context, host, route)) === 'lost' }
+      }),
+    ),
     progressOf(context, members),
     configOn(context, leaderIn(cluster)),
   ])
@@ -53,6 +66,15 @@ export async function daEvidence(
       ...all
         .flatMap((one) => blockerOf(one) ?? [])
         .map(({ host, what }) => ['', `${host} could not submit: ${what}`] as const),
+      ...all
+        .filter(({ lacksBlobs }) => lacksBlobs)
+        .map(
+          ({ spec, route }) =>
+            [
+              '',
+              `DA on ${placeOf(route)} lacks the chain's blobs, so it is another network or has lost them; finality would stop on ${spec.name}`,
+            ] as const,
+        ),
       ...(forced === '' ? [] : [['forced inclusion', forced] as const]),
     ],
   }
@@ -67,7 +89,7 @@ export async function beforeLeaderLeaves(context: DaContext, cluster: Led, again
     members,
     followers,
     await configOn(context, leaderIn(cluster)),
-    again,
+    again ? 'again' : 'near',
   )
   if (behind.length > 0)
     context.tell(

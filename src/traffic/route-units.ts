@@ -163,7 +163,7 @@ export const clientForwarders = (
 
 function forwarder(
   { runbook, route }: RouteScene,
-  { address, paths, rpc, ssh }: NodeSpec,
+  { address, paths, rpc, ssh, unit }: NodeSpec,
   to: HostPort,
   port = to.port,
   connectionsMax = Number.POSITIVE_INFINITY,
@@ -182,7 +182,9 @@ FreeBind=yes
 WantedBy=sockets.target
 `
   // It logs each refused connection, five a second while the node is down. It takes an IPv6 address only without brackets.
+  // A shutdown stops it after the node, which may take a while to hand over.
   const service = `${head}StartLimitIntervalSec=0
+Before=${unit}
 
 [Service]
 ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=${Math.min(connectionsMax, 4_096)} ${to.host}:${to.port}

@@ -25,7 +25,7 @@ systemctl list-units --plain --no-legend --state=active,activating 'ev-node-reac
   while read -r unit _; do echo "helper $unit"; done
 
 # Containers and evha's units are named above.
-isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node(-names|-client|-reach-[0-9]+)?\.service|seq\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }
+isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node(-names|-client|-reach-[0-9]+)?\.service|seq\.service|ev-reth|haproxy|da-node|evha-)' "/proc/$1/cgroup"; }
 for dir in /proc/[0-9]*; do
   pid=${dir#/proc/}
   words=$(tr '\0\n' '  ' < "$dir/cmdline" 2>/dev/null | cut -c 1-300)

@@ -12,10 +12,19 @@ import { expectAborted, expectFinished, expectReturned, expectRolledBack } from 
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, goesAlone, killedAfter, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
+import {
+  check,
+  ends,
+  goesAlone,
+  killedAfter,
+  migrates,
+  runs,
+  toFinishGate,
+  wordsFor,
+} from '../site/operator.ts'
 import { loggedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, invocationOn } from '../site/site.ts'
+import { did, invocationOn, until } from '../site/site.ts'
 
 const unit = '/etc/systemd/system/ev-node.service'
 const intake = `${addressOf('node-1')}:9090`
@@ -66,6 +75,12 @@ journey(
         await invocationOn(hosts, 'da', 'haproxy'),
         hosts.file('da', '/etc/haproxy/haproxy.cfg'),
       ]).toEqual([own, config])
+      const closed = 'INPUT ! -i lo -p tcp --dport 9090 -j DROP'
+      await did(hosts, 'da', `iptables -I ${closed}`)
+      expect((await check(hosts)).findings.find(({ id }) => id === 'proxy-port-closed')?.cure).toMatch(
+        /port 9090$/,
+      )
+      await did(hosts, 'da', `iptables -D ${closed}`)
       files = filesOf(hosts)
     })
 
@@ -195,6 +210,21 @@ journey(
       await unnoticed(hosts, () => migrates(hosts, 'resume'))
       expectFinished(hosts, files)
       await submitsHead(hosts, 'node-1')
+    })
+
+    stage("the leader's host is rebooted without evha, and no user notices", async (hosts) => {
+      const leader = await leaderOf(hosts)
+      const before = await invocationOn(hosts, leader, 'systemd-journald')
+      await unnoticed(hosts, async () => {
+        await sleep(3_000)
+        await did(hosts, leader, 'reboot')
+        await until('its next boot', async () => {
+          const now = await invocationOn(hosts, leader, 'systemd-journald').catch(() => before)
+          return now === before ? undefined : true
+        })
+        await makesBlocks(hosts)
+      })
+      await did(hosts, leader, "journalctl -t evha-guard | grep -q 'planned hand-over'")
     })
 
     stage(

@@ -51,6 +51,10 @@ export function noteIfFault(hostsDir: string, words: readonly string[], ended: P
   ended.then(noteEnd, noteEnd)
 }
 
+/** For a fault that needs no command. */
+export const noteMoment = (hostsDir: string, what: string): void =>
+  noteFault(hostsDir, { what, fromMs: Date.now(), toMs: Date.now() })
+
 /** Lets a host's disk hang, or work again. */
 export function setDisk(hostsDir: string, host: string, what: 'freeze' | 'unfreeze'): void {
   const fromMs = Date.now()

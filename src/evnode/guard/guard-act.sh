@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # What the guard does when guard-decide.sh has chosen it. It only ever ends the member's process; systemd starts the next one.
 
+# The hash of a block without transactions, and the most blocks that a leader gets to empty its queue.
+emptyData=bjQLnP+zepicpUTmu3gKLHiQHT+zNzh2hRGjBhevoB0= sealedMax=6
+
 # In the member's journal, where an operator looks first.
 say() { note_action "$(printable "$1")"; log_for_member "$1"; }
 
@@ -80,6 +83,46 @@ hand_over() {
   tick 0.5
 }
 
+# Waits until the node has put every transaction that it has accepted into a block (node.md: Queue).
+seal() {
+  local before until blocks
+  tick 1
+  tick "$(seconds_of "${setting[node.scrape_interval]:-1s}")"
+  for ((blocks = 0; blocks < sealedMax; blocks++)); do
+    ask_height && before=$stored until=$((now + 2 * $(seconds_of "${setting[node.block_time]:-1s}") + 1)) || return
+    while ask_height && ((stored == before && now <= until)); do tick 0.05 && note status "$now $stored -"; done
+    ((stored > before)) && ask /evnode.v1.StoreService/GetBlock "{\"height\":\"$stored\"}" && [[ $answer != *"$emptyData"* ]] || return 0
+  done
+}
+
+# The proxies hold requests from now on. An execution client keeps its pool anyway.
+close_intake() { if [ "$state" = own ]; then holdsUsers=1 && keep_filter && seal; fi; }
+
+# give_lead FITNESS [REASON]: hands over to the fittest peer, if that one has this fitness (survey_peers) and the peers are a quorum.
+give_lead() {
+  survey_at_once ${#peers[@]}
+  (($(grep -c . <<< "$survey") >= quorum)) && [[ $(sort -r <<< "$survey") =~ ^[$1-3]\ [0-9]+\ [0-9]+\ ([^$'\n']+) ]] || return 0
+  echo "${BASH_REMATCH[1]}" > "$volatile/successor"
+  [ -z "${2:-}" ] || say "$2"
+  hand_over
+  tick 1
+}
+
+hand_over_for_da() {
+  record_remedy 0
+  lasts aloneWithoutDa 0
+  close_intake
+  give_lead 1 "$why It gives the lead to that member."
+  holdsUsers=0
+}
+
+# The intake stays closed, because the stop follows in any case.
+step_down() {
+  close_intake
+  give_lead 0
+  rm -f "$volatile/stops"
+}
+
 # The followers of a leader that has ended need not wait for their timeouts.
 leave() {
   if ((${ledTerm:-0} > 0)); then
@@ -106,11 +149,6 @@ resign() { end 0; }
 # A restart does not help when the cause lies elsewhere, so each one doubles the patience.
 count_stall() { note stalls $((stalls < 5 ? stalls + 1 : 5)); }
 end_stalled() { count_stall && end 5; }
-
-end_without_da() {
-  ! blocks_come || record_remedy 0
-  end_stalled
-}
 
 end_stale() {
   ((committed >= logged)) || count_stall

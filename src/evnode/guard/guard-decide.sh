@@ -5,7 +5,7 @@
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
 peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120
 # For the node's default DA; read_pace sets them for the member's.
-daBlock=6 finalWait=15 pausedMax=78
+daBlock=6 finalWait=15 pausedMax=78 submitWait=36
 
 # Sets $action to a function of guard-act.sh or guard-finality.sh, or to `none`; and $why.
 decide() {
@@ -147,14 +147,28 @@ stalls_for_others() { ((waitsForDa)) || ! has_quorum || [ "$da" = bad ]; }
 # No member starts without the KMS, and only a leader can try it. So one other member tries, late, and then stays.
 may_give_up_on_kms() { ((hasProduced && idle > kmsMax + blockWait)) && is_spare; }
 
+# A new leader may be waiting for DA, or this member may be elected in a moment. A guard that compares with DA must reach it.
+may_wait_for_da() { ((hasAnswered && isCompared && !hasProduced && (isLive || logged > 0))) && { [ "$role" != follower ] || ((idle > rest)); }; }
+
+# The same steps as for a stuck leader, within the time that the unit's stop allows. Nobody takes over beside a bare majority.
+as_stopping_leader() {
+  if ((stopsIn <= 0 || idle > rest + 5)) || [ "$da" != ok ]; then choose step_down
+  elif ((!isDaPaused)); then
+    if ((isDaLevel || isDaIdle && stopsIn < 30 || stopsIn < daBlock + 6)); then choose try_pause; fi
+  elif followers_have_read || { ((pausedAge >= 4)) && ! has_healthy_successor; }; then choose step_down; fi
+}
+
 as_leader() {
   if ((hasSuccessor)); then choose hand_over
+  elif ((isStopping)); then as_stopping_leader
   elif [ "$disk" = bad ] && ((idle > 3)); then
     if is_spare; then choose resign "This member leads, and its disk hangs or is full."; fi
   elif [ "$client" = bad ] && ((idle > 1)); then
     if is_spare && ((fitPeers > 0)); then choose resign "This member leads, and its execution client does not answer."; fi
   elif ((aloneWithoutDa > daLossMax)) && is_spare && { ! blocks_come || has_budget; }; then
-    choose end_without_da "This member leads, and its DA node does not answer. Another member's does."
+    why="This member leads, and its DA node does not answer. Another member's does."
+    [ "$da" = bad ] || why="This member leads, and cannot submit to DA. Another member can."
+    if blocks_come; then choose hand_over_for_da "$why"; else choose end_stalled "$why"; fi
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."
   elif ((isDaPaused)) || is_finality_stuck; then as_stuck_leader

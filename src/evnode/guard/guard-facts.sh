@@ -50,7 +50,8 @@ initial_facts() {
   # What it needs
   disk=unknown      # ok, bad or unknown
   client=unknown    # the same of its execution client
-  da=unknown        # the same of its DA node
+  da=unknown        # the same of its DA node, or cannot-submit
+  unsentAge=0       # for how long no waiting block has reached DA
   aloneWithoutDa=0  # for how long only this member has been without DA
   waitsForDa=0      # the node pauses, because too many blocks are not on DA
   waitsForKms=0     # it waits for a signature
@@ -101,6 +102,8 @@ initial_facts() {
   isStateInDoubt=0  # its application's state could not be checked
   isProving=0       # evha tries the filter on this build
   hasSuccessor=0    # evha has named the next leader
+  isStopping=0      # a stop of its unit waits for the guard
+  stopsIn=0         # the time that is left to prepare it
   stalls=0          # restarts that did not help
   failures=0        # starts that stored no block, with this one
 }

@@ -6,6 +6,7 @@
 . guard-facts.sh
 . guard-compare.sh
 . guard-finality.sh
+. guard-access.sh
 
 declare -A jobPid jobAt since
 
@@ -20,6 +21,8 @@ every() {
   if is_running "$2" || ((now - ${jobAt[$2]:--999} < $1)); then return 1; fi
   "${@:2}" &
   jobPid[$2]=$! jobAt[$2]=$now
+  # Bash would keep a record of each ended job.
+  disown -a
 }
 
 # lasts FACT IS_TRUE: sets the fact to the seconds for which the condition has held.
@@ -32,8 +35,8 @@ lasts() {
 # exists FACT FILE
 exists() { if [ -e "$volatile/$2" ]; then printf -v "$1" 1; else printf -v "$1" 0; fi; }
 
-# has_logged PATTERN LINES
-has_logged() { grep -qE "$1" < <(journal -q -o cat -n "$2" "_SYSTEMD_INVOCATION_ID=$invocation" 2>/dev/null); }
+# has_logged PATTERN LINES [OPTION]
+has_logged() { grep -qE "$1" < <(journal -q -o cat -n "$2" "${@:3}" "_SYSTEMD_INVOCATION_ID=$invocation" 2>/dev/null); }
 
 # It writes no file, because copies of the store are compared file by file.
 probe_disk() {
@@ -46,11 +49,6 @@ probe_client() {
   curl -q -s -g -m 3 -o /dev/null --proto =http,https -H 'Content-Type: application/json' \
     -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' -K - < <(curl_option url "${setting[evm.eth-url]:-http://localhost:8545}")
   case $? in 0) note client ok ;; 7 | 28 | 52 | 56) note client bad ;; *) note client unknown ;; esac
-}
-
-probe_da() {
-  read_node_environment
-  if daWait=10 ask_da_head; then note da ok; else note da bad; fi
 }
 
 probe_peers() { survey_peers > "$volatile/peers.new" && mv -f "$volatile/peers.new" "$volatile/peers"; }
@@ -143,7 +141,7 @@ observe_stall() {
   ask_submitted
   waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
   if [[ $pendingMax =~ ^[1-9][0-9]{0,17}$ ]] && ((stored - submitted >= pendingMax)); then waitsForDa=1; fi
-  if [ "$da" = bad ]; then lasts aloneWithoutDa $((fitPeers > 0 && submitted == before)); else lasts aloneWithoutDa 0; fi
+  if [[ $da == bad || $da == cannot-submit ]]; then lasts aloneWithoutDa $((fitPeers > 0 && submitted == before)); else lasts aloneWithoutDa 0; fi
   # Its wait begins anew when DA is back.
   if ((idle > stallMax)) && { ((waitsForDa)) || [ "$da" = bad ]; }; then roseAt=$((now - 6)); fi
   if [ "${setting[signer.signer_type]:-}" = kms ] && ((barriers > 1)) && ! has_logged 'AccessDenied|PermissionDenied|Unauthenticated|ExpiredToken|UnrecognizedClient' 20; then
@@ -185,10 +183,10 @@ observe_each_second() {
   idle=$((now - roseAt))
   observe_needs
   isCalm=$((isLive && idle <= rest + 1 && quiet == 0 && !isCutOff))
-  [[ $hold != none || $disk$client$da != *bad* ]] || isCalm=0
+  [[ $hold != none || $disk$client$da != *bad* && $da != cannot-submit ]] || isCalm=0
   ((!isCalm || wasCalm)) || { hasFollowerRpc=0 && lasts aloneWithoutDa 0; }
   if ((!isCalm)); then observe_trouble
-  elif is_finality_late || ((isDaPaused)); then observe_log_and_peers
+  elif is_finality_late || ((isDaPaused || isStopping)); then observe_log_and_peers
   else
     voters=0 fitPeers=0 finalPeers=0 readPeers=0
     [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"
@@ -214,6 +212,8 @@ observe() {
   if [[ $role == leader && $hold != none ]]; then observe_term; fi
   case $role in leader) lasts roleAge 1 ;; follower) lasts roleAge 0 ;; esac
   exists hasSuccessor successor
+  number_in "$volatile/stops"
+  isStopping=$((number > 0)) stopsIn=$((number - now))
   lasts quorumAge $((votes && !isCutOff && voters + 1 >= quorum))
   lasts ledAge "$hadLeader"
   age=$((now - beganAt)) idle=$((now - roseAt)) entryIdle=$((now - entryAt)) votesAge=$((now - votesAt))

@@ -66,6 +66,9 @@ read_pace() {
   finalWait=$((daBlock > 6 ? 2 * daBlock + 3 : 15))
   # A follower has read all after a poll, a count and another poll. Its DA node may be a minute late.
   pausedMax=$((3 * daBlock + 60))
+  # A leader submits once in its batch delay, and a submission takes a few blocks of DA.
+  submitWait=$(seconds_of "${setting[da.batch_max_delay]:-0s}")
+  submitWait=$(((submitWait > 0 ? submitWait : daBlock) + 5 * daBlock))
   rest=$(seconds_of "${setting[node.block_time]:-1s}")
   blockWait=$((5 * rest))
   [ "${setting[node.lazy_mode]:-}" = true ] || return 0

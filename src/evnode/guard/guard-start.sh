@@ -121,7 +121,7 @@ before() {
   local isLogRead=1
   # The guard of the last process must not lift the filter of this one.
   systemctl stop "evha-guard-$unit"
-  rm -f "$volatile"/{allowed,behind,cut-off,prove,status,successor}
+  rm -f "$volatile"/{allowed,behind,cut-off,prepared,prove,status,stops,successor}
   read_settings
   logged=0
   [ ! -s "$raftDir/raft-log.db" ] || read_logged 2>/dev/null || isLogRead=0

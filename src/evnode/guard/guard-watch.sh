@@ -13,11 +13,14 @@ tick() {
   [ -e "/proc/$pid" ] || leave
 }
 
+# A reload of firewalld empties the default tables. It leaves the legacy ones alone.
+has_lost_filter() { [ -z "$backend" ] && ((${isNewSecond:-0})) && ! iptables -w 5 -t raw -C OUTPUT -j "$chain" 2>/dev/null; }
+
 # A firewall that is loaded again may have taken the rules away, or brought old ones back.
 keep_filter() {
   local wanted="$hold $abstains $isUnfit $hasReadDa $hasReadAll $isCutOff $holdsUsers $admitted"
-  if [ "$wanted" != "$filter" ]; then set_rules || exit 1
-  elif ((now - filteredAt >= 10)); then install_filter && filteredAt=$now || exit 1; fi
+  if ((now - filteredAt >= 10)) || has_lost_filter; then install_filter && filteredAt=$now || exit 1
+  elif [ "$wanted" != "$filter" ]; then set_rules || exit 1; fi
   filter=$wanted
 }
 
@@ -104,6 +107,7 @@ watch() {
       decide
       "$action"
     fi
+    if may_wait_for_da; then every 1 refuse_gone_da; fi
     decide_candidacy
     abstains=$((${#absent} > 0)) isUnfit=1
     [[ -n $absent || $da != ok || $disk$client == *bad* ]] || isUnfit=0

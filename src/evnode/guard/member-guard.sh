@@ -4,6 +4,7 @@
 #   try_da   says whether the guard could compare its member with DA now
 #   before   runs before each start of the member
 #   watch    runs beside the member's process, in a unit of its own
+#   stop     runs before each stop of the member's unit
 #   after    runs when that unit has ended
 set -u
 verb=$1
@@ -17,11 +18,12 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-filter.sh
 . guard-start.sh
 . guard-watch.sh
+. guard-stop.sh
 # holdDropInNames.recover in permit.ts
 recovery=93-evha-recover.conf
 hold=all abstains=1 isUnfit=1 hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 peers=()
 
-[ "$verb" != try_da ] || { try_da; exit; }
+[[ $verb != try_da && $verb != stop ]] || { "$verb"; exit; }
 # `before` has just done more than that.
 [[ $verb != try || ! -e $volatile/held || -e $volatile/status ]] || exit 0
 choose_backend

@@ -60,9 +60,13 @@ function guardTexts(spec: NodeSpec) {
     ].join('\n'),
     dropInText: [
       '# Written by evha. This member signs only after its guard has compared its store with its Raft log.',
+      '[Unit]',
+      // A shutdown stops units in the opposite order, and a planned stop needs these two.
+      `After=network.target ${guard}`,
       '[Service]',
       `ExecStartPre=+${call('before')}`,
       `ExecStartPost=-+/bin/systemctl --no-block start ${execQuote(guard)}`,
+      `ExecStop=-+${call('stop')}`,
       // A rollback opens the store twice.
       'TimeoutStartSec=10min',
     ].join('\n'),
@@ -177,6 +181,7 @@ const pauseCommand = (what: string, task: 'begin' | 'end') => (spec: NodeSpec) =
       spec.home,
       asRaftSendsIt(spec.address),
       String(spec.raftPort),
+      guardFiles(spec).volatile,
     ],
     { timeoutMs: 30_000 },
   )

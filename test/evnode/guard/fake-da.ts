@@ -41,6 +41,10 @@ export interface Da {
   readonly perSecondMax?: number
   /** Its answer to a submission. */
   readonly onSubmit?: object
+  /** Its answer to a submission without blobs. */
+  readonly onProbe?: object
+  /** By account; '' is its own. */
+  readonly balances?: Readonly<Record<string, number>>
   /** The member's counters. */
   readonly counters?: Readonly<Record<string, number>>
 }
@@ -92,9 +96,13 @@ export class FakeDa {
   #answer(method: string, params: unknown[]): object {
     const [first] = params
     if (method === 'blob.Submit') {
-      if (Array.isArray(first) && first.length === 0) return refusal('state: no blobs provided')
+      if (Array.isArray(first) && first.length === 0) return this.da.onProbe ?? refusal('state: no blobs provided')
       this.submitted.push(params)
       return this.da.onSubmit ?? { result: 400 }
+    }
+    if (method.startsWith('state.Balance')) {
+      const amount = this.da.balances?.[String(first ?? '')]
+      return amount === undefined ? refusal('not found') : { result: { denom: 'utia', amount: String(amount) } }
     }
     if (method === 'blob.GetAll') {
       this.read.push(Number(first))
@@ -117,6 +125,7 @@ export class FakeDa {
 . guard-node.sh
 . guard-compare.sh
 . guard-republish.sh
+. guard-access.sh
 declare -A setting=([da.address]=${daUrl ?? `ws://127.0.0.1:${port}`} [da.auth_token]=right)
 pid=$$ binary=/bin/true rpcHost=127.0.0.1 rpcPort=${port} daBlock=0 volatile=$0 home=$0 kept=$0/guard
 now=1 role=follower askedTerm=2 budgetTerm=2 explained=0

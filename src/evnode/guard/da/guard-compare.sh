@@ -42,6 +42,7 @@ finds_header() {
   lack=no-answer
   daAnswer=$(ask_da blob.GetAll "$2,[$headerSpace]")
   [[ ! $daAnswer =~ $pruned ]] || return 0
+  [[ $daAnswer != *'from the future'* ]] || { lack='header-not-found' && return 1; }
   blobs=$(list_blobs "$2" 1 $(($1 - 1)) <<< "$daAnswer") || return
   lack='header-not-found'
   grep -qxE "$2 (header|empty) $1" <<< "$blobs" || return

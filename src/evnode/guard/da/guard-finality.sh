@@ -3,13 +3,10 @@
 . guard-republish.sh
 . guard-pause-da.sh
 
-# The hash of a block without transactions, and the most blocks that a leader gets to empty its queue.
-emptyData=bjQLnP+zepicpUTmu3gKLHiQHT+zNzh2hRGjBhevoB0= sealedMax=6
-
 begin_finality() {
   local height=''
   dueAt=$now includedAt=$now countedAt=0 searchedAt=0 askedTerm=0 settledTerm=0 hasIncluded=0 republishedAt=-999 pausedUntil=0
-  submittedHeaders=0 headersAt=$now submittedBoth=0 bothAt=$now dueSince=$now lastLag=999 readAllAt=-999 budgetTerm=0
+  submittedHeaders=0 headersAt=$now submittedBoth=0 bothAt=$now sentAt=$now dueSince=$now lastLag=999 readAllAt=-999 budgetTerm=0
   { read -r heals height < "$volatile/heals"; } 2>/dev/null
   healedAt=${height:-0}
   rm -f "$volatile"/{cause,search,da-blobs-*}
@@ -27,7 +24,7 @@ observe_counters() {
   ((submittedHeaders == headersBefore)) || headersAt=$now
   # The count of data passes empty blocks by itself.
   isDaLevel=$(((number == submittedHeaders || number >= stored - 1) && (isDaIdle || 2 * (now - headersAt) < daBlock)))
-  ((due == submittedBoth)) || submittedBoth=$due bothAt=$now
+  ((due == submittedBoth)) || submittedBoth=$due bothAt=$now sentAt=$now
   ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0 hasIncluded=$((countedAt > 0))
   countedAt=$now
   ((heals == 0 || included <= healedAt)) || { heals=0 && rm -f "$volatile/heals"; }
@@ -55,8 +52,10 @@ observe_finality() {
   lasts pausedAge "$isDaPaused"
   # Only a member that takes blocks learns what is submitted. A new copy needs time to be read.
   if ((!isLive || quiet > 0 || idle > rest + 5)) || is_running submit_copies; then dueAt=$now includedAt=$now
-  elif ((isNewSecond && now - countedAt >= 2)) || { [ "$role" = leader ] && is_finality_stuck; }; then observe_counters; fi
+  elif ((isNewSecond && now - countedAt >= 2)) || { [ "$role" = leader ] && { ((isStopping)) || is_finality_stuck; }; }; then observe_counters; fi
   lateAge=$((included < dueHeight ? now - dueAt : 0)) finalIdle=$((now - includedAt)) headersAge=$((now - headersAt))
+  if ((!isLive || isDaPaused || submittedBoth >= stored)) || [ -e "/run/$pauseName-stop" ]; then sentAt=$now; fi
+  unsentAge=$((now - sentAt))
   # A member that has met a repeated header would be stuck as the leader too.
   if is_finality_late || [ "$cause" = repeated ]; then hasReadDa=0; fi
   if [ "$role" = leader ] && is_finality_stuck && has_healthy_successor; then lasts successorAge 1; else lasts successorAge 0; fi
@@ -88,13 +87,19 @@ end_unread() {
   count_heal && end 10
 }
 
-# Without a pause the hand-over still works more often than not. But the next leader may be stuck again, so no fault explains that one.
-pause_da() {
+# Sets $isPauseReal. Without a real pause the guard waits as long.
+try_pause() {
   local daPauseMax=$((pausedMax + 20))
   read_node_environment
-  if begin_da_pause; then isPauseReal=1 && spend_remedy
-  elif has_budget; then isPauseReal=0 pausedUntil=$((now + daPauseMax)) && record_remedy 0
-  else record_remedy 1; fi
+  if begin_da_pause; then isPauseReal=1; else isPauseReal=0 pausedUntil=$((now + daPauseMax)); fi
+}
+
+# Without a pause the hand-over still works more often than not. But the next leader may be stuck again, so no fault explains that one.
+pause_da() {
+  try_pause
+  if ((isPauseReal)); then spend_remedy
+  elif has_budget; then record_remedy 0
+  else pausedUntil=0 && record_remedy 1; fi
 }
 
 resume_da() {
@@ -103,29 +108,10 @@ resume_da() {
   count_heal
 }
 
-# Waits until the node has put every transaction that it has accepted into a block (node.md: Queue).
-seal() {
-  local before until
-  tick 1
-  tick "$(seconds_of "${setting[node.scrape_interval]:-1s}")"
-  for ((blocks = 0; blocks < sealedMax; blocks++)); do
-    ask_height && before=$stored until=$((now + 2 * $(seconds_of "${setting[node.block_time]:-1s}") + 1)) || return
-    while ask_height && ((stored == before && now <= until)); do tick 0.05 && note status "$now $stored -"; done
-    ((stored > before)) && ask /evnode.v1.StoreService/GetBlock "{\"height\":\"$stored\"}" && [[ $answer != *"$emptyData"* ]] || return 0
-  done
-}
-
-# A leader never reads DA, so it must follow again. The proxies hold requests meanwhile; an execution client keeps its pool anyway.
+# A leader never reads DA, so it must follow again.
 hand_over_for_finality() {
-  local blocks
-  if [ "$state" = own ]; then holdsUsers=1 && keep_filter && seal; fi
-  survey_at_once ${#peers[@]}
-  if (($(grep -c . <<< "$survey") >= quorum)) && [[ $(sort -r <<< "$survey") =~ ^[$((2 + isPauseReal))3]\ [0-9]+\ [0-9]+\ ([^$'\n']+) ]]; then
-    echo "${BASH_REMATCH[1]}" > "$volatile/successor"
-    say "This member was elected before it had read DA, so its DA-included height stays at $included. It gives the lead to a member that has read DA."
-    hand_over
-    tick 1
-  fi
+  close_intake
+  give_lead $((2 + isPauseReal)) "This member was elected before it had read DA, so its DA-included height stays at $included. It gives the lead to a member that has read DA."
   holdsUsers=0
   resume_da
 }

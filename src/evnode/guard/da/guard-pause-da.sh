@@ -46,6 +46,7 @@ locate() {
 }
 
 # systemd adds the rules and removes them, so none is left whichever process is killed. The unit ends with the node's process.
+# Without the default dependencies it also starts during a shutdown.
 start_da_pause() {
   local family way run own steps=()
   for family in $families; do
@@ -56,7 +57,7 @@ start_da_pause() {
     done
   done
   systemd-run --quiet --collect --unit="$pauseName" --description="evha keeps $unit from submitting to DA" --setenv=PATH="$PATH" \
-    -p RuntimeDirectory="$pauseName" -p RuntimeMaxSec="$daPauseMax" "${steps[@]}" /bin/sh -c "while [ -e /proc/$pid ]; do sleep 0.1; done"
+    -p DefaultDependencies=no -p RuntimeDirectory="$pauseName" -p RuntimeMaxSec="$daPauseMax" "${steps[@]}" /bin/sh -c "while [ -e /proc/$pid ]; do sleep 0.1; done"
 }
 
 end_da_pause() { [ ! -e "/run/$pauseName" ] || systemctl stop "$pauseName"; }
@@ -67,13 +68,12 @@ is_refused_by_da() {
   (($? == 7))
 }
 
-# It fails where a pause would miss the node, would hit another member too, or would stop the blocks.
-# The node's proxy is refused only if DA is reached through it, because the way to a KMS may lead there too.
-begin_da_pause() {
-  local nodeUser url daPlaces='' pendingMax=${setting[node.max_pending_headers_and_data]:-0}
+# It fails where the rules would miss the node. The node's proxy is refused only if DA is reached through it,
+# because the way to a KMS may lead there too.
+refuse_da() {
+  local nodeUser url daPlaces=''
   # A single sequencer runs in its operator's own container, which has a network of its own.
-  [[ $nodePid == "$pid" || ${setting[raft.enable]:-} == true ]] && [ "/proc/$nodePid/ns/net" -ef /proc/self/ns/net ] || return
-  [[ " ${peers[*]}" != *" $raftHost/"* && $pendingMax =~ ^(0|[1-9][0-9]{2,17})$ ]] && read_da_route || return
+  [[ $nodePid == "$pid" || ${setting[raft.enable]:-} == true ]] && [ "/proc/$nodePid/ns/net" -ef /proc/self/ns/net ] && read_da_route || return
   nodeUser=$(awk '/^Uid:/ { print $3 }' "/proc/$nodePid/status") || return
   for url in "$daUrl" ${daProxy:+"$daProxy"}; do
     daPlaces+=$(locate "$url")$'\n'
@@ -83,3 +83,6 @@ begin_da_pause() {
   end_da_pause
   return 1
 }
+
+# It also fails where a pause would hit another member too, or would stop the blocks.
+begin_da_pause() { [[ " ${peers[*]}" != *" $raftHost/"* && ${setting[node.max_pending_headers_and_data]:-0} =~ ^(0|[1-9][0-9]{2,17})$ ]] && refuse_da; }

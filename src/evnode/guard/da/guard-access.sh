@@ -1,0 +1,63 @@
+# shellcheck shell=bash
+# What the guard finds out about its member's own DA node: whether it answers, takes submissions, or is gone.
+. guard-pause-da.sh
+
+# The fee for the smallest blob (feeMin in celestia.ts).
+feeMin=320
+# A DA node that is gone is refused for so many seconds at a time.
+refusalSeconds=10
+
+# Sets $funds to the highest balance of the accounts that the node's settings name, or else of the DA node's own; to '' if unknown.
+read_funds() {
+  local accounts answers amount
+  accounts=$({ print_config && tr '\0' '\n' < "/proc/$pid/cmdline"; } | sed 's/#.*//' | grep -oE 'celestia1[0-9a-z]{38,58}' | sort -u | head -n 20 | sed 's/.*/"&"/')
+  # shellcheck disable=SC2086 # One request for each account.
+  answers=$(if [ -z "$accounts" ]; then ask_da state.Balance ''; else ask_da state.BalanceForAddress $accounts; fi)
+  funds=
+  while read -r amount; do ((${funds:-0} > amount)) || funds=$amount; done < <(sed -n 's/.*"amount": *"0*\([0-9]\{1,18\}\)".*/\1/p' <<< "$answers")
+}
+
+# Fails when the DA node cannot submit. Sets $access to all that the guard knows of it. Celestia checks the token and its consensus node
+# before it rejects an empty submission, which costs nothing.
+try_submission() {
+  local funds isTaken=0 daWait=10 answersMax=100000
+  [[ ! $(ask_da blob.Submit '[],{}') =~ \"result\"|no\ blobs\ provided ]] || isTaken=1
+  read_funds
+  access="$isTaken ${funds:--} $(cksum <<< "${setting[da.address]:-} ${setting[da.auth_token]:-}")"
+  ((isTaken && ${funds:-$feeMin} >= feeMin))
+}
+
+# DA is tried only while no block reaches it. Not every cause shows in that trial, so a member that has failed as the leader
+# counts as unable until its access changes or another member submits. That keeps the lead from circling.
+cannot_submit() {
+  local height=0 failed='' access hasFailed=0 isAble=1
+  { read -r height failed < "$volatile/refused"; } 2>/dev/null
+  if [ -n "$failed" ] && ((submittedBoth > height)); then failed='' && rm -f "$volatile/refused"; fi
+  if [ "$role" = leader ] && ((unsentAge > submitWait)) && has_logged 'DA layer submission failed' all "--since=-$((2 * daBlock + 20))s"; then hasFailed=1; fi
+  # With that strategy a leader may submit nothing for hours.
+  ((hasFailed || ${#failed} > 0)) || { ((unsentAge > submitWait)) && [ "${setting[da.batching_strategy]:-}" != size ]; } || return 1
+  try_submission || isAble=0
+  if ((hasFailed || !isAble)) && [ "$role" = leader ]; then note refused "$submittedBoth $access"; fi
+  ((hasFailed || !isAble)) || [ "$access" = "$failed" ]
+}
+
+probe_da() {
+  read_node_environment
+  if ! daWait=10 ask_da_head; then note da bad; elif cannot_submit; then note da cannot-submit; else note da ok; fi
+}
+
+# A slow DA node accepts a connection at once. curl exits 28 after a timeout.
+is_da_gone() {
+  local connectedAfter
+  connectedAfter=$(daWait=1 da_options | curl -q -s -o /dev/null -K - -w '%{time_connect}')
+  (($? == 28)) && [[ $connectedAfter != *[1-9]* ]]
+}
+
+# A new leader asks DA for its head before its first block, and goes on at any error (node.md: Start order).
+# So the host refuses the node's connections to a DA node that drops them.
+refuse_gone_da() {
+  local pauseName=$pauseName-gone daPauseMax=$refusalSeconds
+  [ ! -e "/run/$pauseName" ] || return 0
+  read_node_environment
+  is_da_gone && refuse_da
+}

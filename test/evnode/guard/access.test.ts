@@ -1,0 +1,76 @@
+// What the guard finds out about its member's own DA node, with real curl and sockets.
+import { spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { withLibraries } from '../../../src/base/shell-files.ts'
+import { feeMin } from '../../../src/evnode/celestia.ts'
+import { type Da, FakeDa, listening, refusal } from './fake-da.ts'
+
+/** No block has reached DA for a minute. `logs` is whether the node has logged failed submissions. */
+const stalled = `print_config() { cat "$home/config/evnode.yaml"; }
+has_logged() { ((logs)); }
+logs=0 submittedBoth=7 unsentAge=60 submitWait=36
+probe() { probe_da; read -r da < "$volatile/da"; echo "$da"; }`
+
+const probed = (da: Partial<Da>, commands = 'probe') =>
+  new FakeDa({ blobs: {}, ...da }).run(`${stalled}\n${commands}`)
+
+test.each<[string, Partial<Da>, string]>([
+  ['it has funds', { balances: { '': feeMin } }, 'ok'],
+  ['it has no accounts, as the local DA', { onProbe: { result: 9 } }, 'ok'],
+  ['its account is empty', { balances: { '': feeMin - 1 } }, 'cannot-submit'],
+  ['its token only reads', { onProbe: refusal("missing permission to invoke 'Submit'") }, 'cannot-submit'],
+  ['it has no consensus node', { onProbe: refusal('node is running without state access') }, 'cannot-submit'],
+])('while no block reaches DA, a DA node is tried: %s', async (_, da, found) => {
+  expect(await probed(da)).toBe(found)
+})
+
+test('nothing is tried on a good day, nor while a leader waits for a full blob', async () => {
+  const commands = 'unsentAge=30 probe; setting[da.batching_strategy]=size; probe'
+  expect(await probed({ balances: { '': 0 } }, commands)).toBe('ok\nok')
+})
+
+test('a signing address or a fee granter pays in place of the empty default account', async () => {
+  const [poor, rich] = ['q', 'z'].map((letter) => `celestia1${letter.repeat(38)}`) as [string, string]
+  const fake = new FakeDa({ blobs: {}, balances: { '': 0, [poor]: 0, [rich]: 5_000 } })
+  const config = join(fake.dir, 'config', 'evnode.yaml')
+  writeFileSync(config, `da:\n  signing_addresses:\n    - ${poor}\n    - ${rich}\n`)
+  expect(await fake.run(`${stalled}\nprobe`)).toBe('ok')
+  writeFileSync(config, `da:\n  signing_addresses: [${poor}]\n  # ${rich}\n`)
+  expect(await fake.run(`${stalled}\nprobe`)).toBe('cannot-submit')
+})
+
+test('a member that has failed as the leader stays unable until its access changes or another member submits', async () => {
+  const fake = new FakeDa({ blobs: {}, balances: { '': 400 } })
+  const failsAsLeader = `${stalled}\nrole=leader logs=1 probe`
+  // Its next process has not counted the submitted blocks yet.
+  const restarted = `${stalled}\nsubmittedBoth=0 unsentAge=0 probe`
+  const url = `http://127.0.0.1:${await listening(createServer(fake.serve))}`
+  expect(await fake.run(failsAsLeader, url)).toBe('cannot-submit')
+  expect(await fake.run(restarted, url)).toBe('cannot-submit')
+  fake.da = { ...fake.da, balances: { '': 90_000 } }
+  expect(await fake.run(restarted, url)).toBe('ok')
+  expect(await fake.run(`${failsAsLeader}\nsubmittedBoth=8 probe`, url)).toBe('cannot-submit\nok')
+})
+
+const isGone = 'if is_da_gone; then echo gone; else echo there; fi'
+
+test('a DA node that is slow, or that refuses, is not gone', async () => {
+  const fake = new FakeDa({ blobs: {} })
+  const silent = `http://127.0.0.1:${await listening(createServer(() => undefined))}`
+  expect([await fake.run(isGone, silent), await fake.run(isGone, 'http://127.0.0.1:1')]).toEqual(['there', 'there'])
+})
+
+test.skipIf(spawnSync('unshare', ['--net', 'iptables-legacy', '-S']).status !== 0)(
+  'a DA node that drops packets is gone',
+  () => {
+    const program = withLibraries(`unit=u raftHost=h raftPort=1
+declare -A setting=([da.address]=http://poll@127.0.0.1:7980)
+. guard-access.sh
+ip link set lo up && iptables-legacy -A INPUT -p tcp --dport 7980 -j DROP
+${isGone}`)
+    expect(spawnSync('unshare', ['--net', 'bash', '-c', program], { encoding: 'utf8' }).stdout).toBe('gone\n')
+  },
+)
