@@ -1,11 +1,9 @@
 // Whether one host reaches a port of another, tried by a connection that the host's own sshd opens.
 
-import { isIP } from 'node:net'
 import { blocked, rethrowUnless } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import type { Remote } from '../remote/remote.ts'
 import { hostPort } from '../runbook/address.ts'
-import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { HostPort } from '../runbook/words.ts'
 import { stretched } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
@@ -106,14 +104,4 @@ function refusedIn(message: string, host: string): string | null {
   return !isLoopback(host) && /open failed|not permitted|permission denied/i.test(message)
     ? 'refused by its own routes or firewall'
     : null
-}
-
-type Named = Pick<NodeSpec, 'name' | 'address'>
-
-/** Continues a cure with the commands that open these ports of a host. Empty for a host name, because ufw takes only IP addresses. */
-export function withUfw(to: Named, ports: readonly number[], from: readonly Named[]): string {
-  if (from.some(({ address }) => isIP(address) === 0)) return ''
-  const list = [...new Set(ports)].join(',')
-  const rules = from.map(({ address }) => `ufw allow proto tcp from ${address} to any port ${list}`)
-  return `; with ufw, on ${to.name}: ${rules.join(' && ')}`
 }

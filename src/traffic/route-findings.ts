@@ -1,7 +1,8 @@
 import { reads, script, sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { fileExists } from '../host/files/swap.ts'
-import { answers, isLinked, linkTimeoutMs, withUfw } from '../host/links.ts'
+import { runsFirewalld, withRule } from '../host/firewall/firewall.ts'
+import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
 import { exemptionFile } from '../host/packages/needrestart.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { runOk, until } from '../step/run-command.ts'
@@ -13,6 +14,7 @@ import { proxiesOf, tellProxy } from './proxies.ts'
 import { newestSocket } from './proxy-config.ts'
 import { askProxy } from './proxy-socket.ts'
 import { forwardedPorts, proxyPlace, type RouteScene, targetOf } from './route-units.ts'
+import { usersPortFindings } from './users-port.ts'
 import { attemptSocket } from './wallets/config.ts'
 
 /**
@@ -103,9 +105,13 @@ async function proxyFindings(
   isDue: boolean,
 ): Promise<Finding[]> {
   const haproxy = await haproxyOn(context, proxy)
-  const own = haproxyFindings(proxy.spec.name, haproxy, scene.route.forWallets)
-  if (own.some(({ level }) => level === 'blocks')) return own
-  const drifts = await proxyDrift(context, scene, proxy, haproxy)
+  const program = haproxyFindings(proxy.spec.name, haproxy, scene.route.forWallets)
+  if (program.some(({ level }) => level === 'blocks')) return program
+  const [drifts, port] = await Promise.all([
+    proxyDrift(context, scene, proxy, haproxy),
+    usersPortFindings(context, scene.route, proxy),
+  ])
+  const own = [...program, ...port]
   if (drifts.length === 0) return [...own, ...(await flowFindings(context, scene, proxy, isDue))]
   return [
     ...own,
@@ -203,7 +209,8 @@ async function linkFindings(
 ): Promise<Finding[]> {
   const late = context.sleep(linkTimeoutMs)
   late.catch(() => undefined)
-  const found = context.nodes.map(async ({ spec, remote }) => {
+  const found = context.nodes.map(async (node) => {
+    const { spec, remote } = node
     const { application, rpc } = targetOf(scene, spec)
     const reached = await Promise.all([application, rpc].map((to) => isLinked(proxy, to, late)))
     const closed = [application, rpc].filter((_, k) => !reached[k])
@@ -212,13 +219,15 @@ async function linkFindings(
       return []
     const ports = closed.map(({ port }) => port)
     // Of a proxy that is no member evha knows only the address for SSH.
-    const ufw = context.nodes.includes(proxy) ? withUfw(spec, ports, [proxy.spec]) : ''
+    const rule = context.nodes.includes(proxy)
+      ? withRule(spec, ports, [proxy.spec], await runsFirewalld(context, node))
+      : ''
     return blocks(
       'proxy-link-closed',
       proxy.spec.name,
       `it cannot reach ${spec.name} on ${closed.map(({ host, port }) => hostPort(host, port)).join(' and ')}`,
       `while ${spec.name} leads, no transaction would reach it`,
-      `open TCP ${ports.join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them${ufw}`,
+      `open TCP ${ports.join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them${rule}`,
       'a connection from there got no answer',
     )
   })

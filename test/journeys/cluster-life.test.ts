@@ -139,11 +139,16 @@ journey('cluster life', { setUps }, (stage, setUp) => {
   })
 
   stage(
-    "check names a firewall at the leader's Raft port, which only the next election would show",
+    "check names a firewall at the leader's Raft and P2P ports, which only the next election would show",
     async (hosts) => {
-      const [leader, rule] = [await leaderOf(hosts), 'INPUT -p tcp --dport 5001 --syn -j DROP']
+      const [leader, rule] = [
+        await leaderOf(hosts),
+        'INPUT -p tcp -m multiport --dports 5001,7676 --syn -j DROP',
+      ]
       await did(hosts, leader, `iptables -I ${rule}`)
-      expect((await check(threeOf(hosts))).blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
+      const { blockers, findings } = await check(threeOf(hosts))
+      expect(blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
+      expect(findings.find(({ id }) => id === 'link-closed')?.cure).toContain('open TCP 7676')
       await did(hosts, leader, `iptables -D ${rule}`)
     },
   )

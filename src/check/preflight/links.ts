@@ -1,5 +1,6 @@
 import { addressFindings } from '../../host/addresses.ts'
-import { isUnmeasured, linkTimeoutMs, whyNoLink, withUfw, worksBy } from '../../host/links.ts'
+import { runsFirewalld, withRule } from '../../host/firewall/firewall.ts'
+import { isUnmeasured, linkTimeoutMs, whyNoLink, worksBy } from '../../host/links.ts'
 import { type Unmeasured, unmeasuredFindings } from '../../host/measured.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -20,12 +21,38 @@ export async function linkFindings(
   const each = context.nodes.map((host) => tried(unread, host, () => addressFindings(context, host)))
   const addresses = (await Promise.all(each)).flatMap((one) => one ?? [])
   const nodes = context.nodes.filter(({ spec }) => !addresses.some(({ host }) => host === spec.name))
+  return [
+    ...unread,
+    ...addresses,
+    ...(await portsAmong(context, nodes, (to) => [to.spec.raftPort, p2pPortOf(to)])),
+  ]
+}
+
+/** The same for the P2P ports of a cluster, whose Raft ports have a rule of their own. The chain goes on without P2P. */
+export const p2pLinkFindings = async (
+  context: CommonContext,
+  members: readonly Host[],
+  p2pPortOf: (host: Host) => number,
+): Promise<Finding[]> =>
+  (await portsAmong(context, members, (to) => [p2pPortOf(to)])).map((one) => ({
+    ...one,
+    level: 'warns',
+    ...(one.id === 'link-closed' && {
+      why: 'a member that lacks older blocks gets them by P2P, and so do full nodes',
+    }),
+  }))
+
+async function portsAmong(
+  context: CommonContext,
+  nodes: readonly Host[],
+  portsOf: (host: Host) => readonly number[],
+): Promise<Finding[]> {
   const late = context.sleep(stretched(context, linkTimeoutMs))
   const links = nodes.flatMap((from) =>
     nodes
       .filter((to) => to !== from)
       .map(async (to): Promise<ClosedPorts> => {
-        const ports = [to.spec.raftPort, p2pPortOf(to)]
+        const ports = portsOf(to)
         const all = await Promise.all(
           ports.map((port) => whyNoLink(from, { host: to.spec.address, port }, late)),
         )
@@ -35,18 +62,15 @@ export async function linkFindings(
           ports: ports.filter((_, k) => typeof all[k] === 'string'),
           why: [...new Set(all.filter((why) => typeof why === 'string'))].join(', '),
           unmeasured: all.filter(isUnmeasured),
+          isFirewalld: all.some((why) => typeof why === 'string') && (await runsFirewalld(context, to)),
         }
       }),
   )
   const closed = await Promise.all(links)
-  return [
-    ...unread,
-    ...addresses,
-    ...closed.flatMap((one) => [
-      ...one.unmeasured.flatMap((why) => unmeasuredFindings(one.from.name, [why])),
-      ...(one.ports.length === 0 ? [] : [closedPortsFinding(one, closed)]),
-    ]),
-  ]
+  return closed.flatMap((one) => [
+    ...one.unmeasured.flatMap((why) => unmeasuredFindings(one.from.name, [why])),
+    ...(one.ports.length === 0 ? [] : [closedPortsFinding(one, closed)]),
+  ])
 }
 
 /** The ports of one host that another cannot reach. */
@@ -56,10 +80,14 @@ interface ClosedPorts {
   readonly ports: readonly number[]
   readonly why: string
   readonly unmeasured: readonly Unmeasured[]
+  readonly isFirewalld: boolean
 }
 
 /** Hosts that miss the same ports get the same words, so `check` prints one blocker for each firewall. */
-function closedPortsFinding({ from, to, ports, why }: ClosedPorts, all: readonly ClosedPorts[]): Finding {
+function closedPortsFinding(
+  { from, to, ports, why, isFirewalld }: ClosedPorts,
+  all: readonly ClosedPorts[],
+): Finding {
   const barred = all
     .filter((one) => one.to === to && String(one.ports) === String(ports))
     .map((one) => one.from)
@@ -69,7 +97,7 @@ function closedPortsFinding({ from, to, ports, why }: ClosedPorts, all: readonly
     from.name,
     `it cannot reach ${to.name} on ${at} (${why})`,
     'members talk Raft and P2P to each other in both directions',
-    `open TCP ${ports.join(' and ')} from ${barred.map(({ address }) => address).join(', ')} to ${to.address} in the firewalls between them${withUfw(to, ports, barred)}`,
+    `open TCP ${ports.join(' and ')} from ${barred.map(({ address }) => address).join(', ')} to ${to.address} in the firewalls between them${withRule(to, ports, barred, isFirewalld)}`,
     `a connection from there to ${at}: ${why}`,
   )
 }
@@ -79,6 +107,8 @@ export interface ClosedLink {
   readonly from: string
   readonly to: string
   readonly why: string
+  /** Present when firewalld runs on the host `to`. */
+  readonly isFirewalld?: true
 }
 
 /**
@@ -99,7 +129,8 @@ export async function closedRaftLinks(
     if ((await attempt(from, to)) === null) return []
     const [listened, why] = [await attempt(to, to), await attempt(from, to)]
     if (why === null || (why === 'refused' && (listened ?? (await attempt(to, to))) !== null)) return []
-    return [{ from: from.spec.name, to: to.spec.name, why }]
+    const isFirewalld = await runsFirewalld(context, to)
+    return [{ from: from.spec.name, to: to.spec.name, why, ...(isFirewalld && { isFirewalld }) }]
   })
   return (await Promise.all(found)).flat()
 }
@@ -112,6 +143,7 @@ export function closedLinkFindings(links: readonly ClosedLink[], members: readon
   const specsOf = (names: readonly string[]) => members.filter(({ name }) => names.includes(name))
   const list = (specs: readonly NodeSpec[], key: 'name' | 'address' | 'raftPort') =>
     [...new Set(specs.map((spec) => spec[key]))].join(', ')
+  const hasFirewalld = ({ name }: NodeSpec) => known.some(({ to, isFirewalld }) => to === name && isFirewalld)
   const finding = (
     host: string,
     what: (from: NodeSpec[], to: NodeSpec[]) => string,
@@ -123,7 +155,7 @@ export function closedLinkFindings(links: readonly ClosedLink[], members: readon
       host,
       what(from, to),
       'the member still follows the chain by P2P, but after the next election its vote does not count',
-      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them${to.map((one) => withUfw(one, [one.raftPort], from)).join('')}`,
+      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them${to.map((one) => withRule(one, [one.raftPort], from, hasFirewalld(one))).join('')}`,
       `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
     )
   }

@@ -4,6 +4,7 @@ import { dayMs } from '../../base/time-words.ts'
 import { damageInWords } from '../../cluster/member/own-config.ts'
 import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
 import { installMemberFence, memberFenceFiles } from '../../host/fence/member-fence.ts'
+import { unsavedFindings } from '../../host/firewall/firewall.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
 import { enableUnit } from '../../host/systemd/systemd.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
@@ -40,7 +41,13 @@ export const upkeepRules: readonly Rule[] = [
   }),
   ofEachNode('its unit and fence', 'canBlock', ({ settings }) => {
     const own = known(settings)
-    return [...fenceFindings(own), ...own.exposed, ...restartFindings(own), ...openRpc(own)]
+    return [
+      ...fenceFindings(own),
+      ...own.exposed,
+      ...restartFindings(own),
+      ...openRpc(own),
+      ...unsavedFindings(own.spec.name, own.upkeep.unsavedRules),
+    ]
   }),
   ofEachNode('its disks and its clock', 'canBlock', ({ settings }, _seat, { pace, atMs }, { head }) => {
     const { spec, resources, upkeep } = known(settings)

@@ -61,6 +61,8 @@ function ip({ host, io }: Call, args: readonly string[]): number {
 export const machineTools: Tools = {
   command,
   date,
+  // No firewall runs.
+  'firewall-cmd': () => 252,
   ip,
   // No stranger is connected.
   ss: () => 0,

@@ -3,11 +3,13 @@
 set -eu
 held=$1
 shift
+. firewall.sh
 for file in "$@"; do
   dir=${file%/*}
   while [ ! -d "$dir/" ]; do dir=${dir%/*}; done
   case $(stat -f -c %T -- "$dir/") in tmpfs | ramfs) [ -e "$file" ] || echo "volatile $file" ;; esac
 done
+unsaved_rules | sed -n 's/^./unsaved &/p'
 [ -e "$held" ] || exit 0
 { read -r project; read -r service; } < "$held"
 own=$(docker ps --quiet --filter "label=com.docker.compose.project=$project" --filter "label=com.docker.compose.service=$service")

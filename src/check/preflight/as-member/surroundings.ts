@@ -8,6 +8,7 @@ import { sandboxProblems } from '../../../evnode/unit/sandbox.ts'
 import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
 import { containerFiles } from '../../../host/container/launcher.ts'
+import { unsavedFindings } from '../../../host/firewall/firewall.ts'
 import { everyLabelled } from '../../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, warns } from '../../../step/finding.ts'
@@ -82,7 +83,7 @@ export function surroundingFindings(host: string, printed: string): Finding[] {
         'docker inspect',
       ),
     )
-  return [...found, ...closedPortFindings(host, all)]
+  return [...found, ...unsavedFindings(host, all('unsaved')[0]), ...closedPortFindings(host, all)]
 }
 
 /** Docker's own rules come before the host's firewall. A member listens on the host itself. */
