@@ -156,6 +156,8 @@ export interface MemberSettings {
   readonly following: DaFollowing
   /** A flag sets its DA address in a file that evha does not edit. */
   readonly isDaAddressFixed: boolean
+  /** The keys of evnode.yaml in which its way to DA differs from the runbook's. */
+  readonly otherDa?: readonly string[]
   readonly isContained: boolean
   /** The public key in its key file, base64; '' without a key file. */
   readonly publicKey: string
@@ -182,6 +184,8 @@ export interface Upkeep {
   readonly freeBytes: number
   /** Epoch ms by the host's clock. */
   readonly clockMs: number
+  /** What firewalld allows only until its next reload. */
+  readonly unsavedRules?: string
   /** Why a number above is NaN. */
   readonly unmeasured?: readonly Unmeasured[]
 }
@@ -212,8 +216,12 @@ export interface DaHeights {
     readonly included: number
   }[]
   readonly submitted: Late | null
-  /** `isPruned`: its DA node no longer has the place after its last included block. */
-  readonly included: readonly (Late & { readonly name: string; readonly isPruned: boolean })[]
+  /** Its DA node has pruned the place of its last included block, or has lost the blobs there. */
+  readonly included: readonly (Late & {
+    readonly name: string
+    readonly isPruned: boolean
+    readonly isLost?: boolean
+  })[]
 }
 
 /** What a check leaves for the next one. */

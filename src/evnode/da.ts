@@ -69,6 +69,10 @@ export const daTrips = (polls: boolean) =>
 export const isPruned = (answer: Answer<unknown>): boolean =>
   answer.kind === 'refused' && /below Tail|outside sampling window|height is equal to 0/.test(answer.message)
 
+/** DA has not come that far. */
+export const isFromFuture = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'refused' && answer.message.includes('from the future')
+
 export const isSyncing = (answer: Answer<unknown>): boolean =>
   answer.kind === 'refused' && answer.message.includes('syncing in progress')
 

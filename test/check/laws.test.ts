@@ -4,7 +4,7 @@ import { producingIn } from '../../src/check/producing.ts'
 import type { Snapshot } from '../../src/check/snapshot.ts'
 import { judge, judgeChain } from '../../src/check/verdict.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
-import { type Changes, everyCondition, is, noBlock, snapshotWith } from './snapshot.ts'
+import { type Changes, clusterWith, everyCondition, is, noBlock, snapshotWith } from './snapshot.ts'
 
 /** The path of every measured value, so that a new one is covered without a change here. */
 const measuredIn = (tree: object, at = ''): string[] =>
@@ -25,7 +25,7 @@ function holdsWithUnknown(paths: readonly string[]): void {
   const isHealthy = paths.every((path) => harmless.test(path))
   // An unknown value is neither good nor bad.
   expect(verdict.state, paths.join()).toBe(isHealthy ? 'healthy' : 'unknown')
-  expect(clusterReport('c', snapshot, verdict).ok).toBe(isHealthy)
+  expect(clusterReport(clusterWith(), snapshot, verdict).ok).toBe(isHealthy)
   const ids = verdict.findings.map(({ id }) => id).filter((id) => id !== 'no-proxy')
   expect(new Set(ids), paths.join()).toEqual(new Set(['not-checked']))
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { producingIn } from '../../src/check/producing.ts'
 import { judge, lastCheckAfter } from '../../src/check/verdict.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
-import { type Changes, foundWith, is, noBlock, on, snapshotWith } from './snapshot.ts'
+import { type Changes, clusterWith, foundWith, is, noBlock, on, snapshotWith } from './snapshot.ts'
 
 const { atMs } = snapshotWith()
 const dayMs = 86_400_000
@@ -343,7 +343,7 @@ test('check says how long the funds last, when a token expires, and what it has 
     on(3, { 'da.token.endsMs': Date.parse('2027-03-01T00:00:00Z') }),
     { 'chains.skipped': 7 },
   )
-  expect(Object.fromEntries(clusterReport('c', snapshot, judge(snapshot)).facts)).toMatchObject({
+  expect(Object.fromEntries(clusterReport(clusterWith(), snapshot, judge(snapshot)).facts)).toMatchObject({
     'DA funds last': 'about 9 days (node-2)',
     'DA token expires': '2027-03-01 00:00:00 UTC (node-3)',
     compared:

@@ -1,6 +1,8 @@
 // healthy.json is the snapshot of three real nodes on real Celestia, by record.ts. node-3 leads.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { expect } from 'vitest'
+import type { Cluster } from '../../src/check/host-loss.ts'
 import type { Snapshot } from '../../src/check/snapshot.ts'
 import { judge } from '../../src/check/verdict.ts'
 
@@ -23,6 +25,14 @@ export function snapshotWith(...all: readonly Changes[]): Snapshot {
   const snapshot = JSON.parse(text) as Tree
   for (const [path, value] of all.flatMap(Object.entries)) set(snapshot, path.split('.'), value)
   return snapshot as unknown as Snapshot
+}
+
+/** What the runbook of that cluster says, with these proxies. */
+export function clusterWith(...proxies: readonly string[]): Cluster {
+  const nodes = snapshotWith().nodes.map(({ spec }) => spec)
+  const route = proxies.length === 0 ? null : { port: 9090, listen: { host: '', port: 9190 }, proxies }
+  const traffic = { isAsked: route !== null, route, fullNodes: [], hosts: [] }
+  return { chain: 'c', nodes, source: nodes[0] ?? expect.fail('no node'), quorum: 2, traffic }
 }
 
 /** `LEVEL ID HOST` of each finding that the healthy snapshot does not have. */

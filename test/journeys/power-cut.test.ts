@@ -1,23 +1,23 @@
 // What hosts do without evha: in an upgrade, with old files, and after a power cut of all members.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import type { Command } from '../../src/base/command.ts'
 import { quoteAll } from '../../src/base/quote.ts'
 import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
-import { pauseDa, resumeDa } from '../../src/host/guard/member-guard.ts'
-import { runbookFromText } from '../../src/runbook/load.ts'
+import { handOver, pauseDa, resumeDa } from '../../src/host/guard/member-guard.ts'
+import { loadRunbook } from '../../src/runbook/load.ts'
 import { advises } from '../advice.ts'
 import { type Build, buildText } from '../builds.ts'
-import { recipe } from '../documented.ts'
-import { types } from '../fixes.ts'
+import { blockBelow, recipe } from '../documented.ts'
+import { types, writes } from '../fixes.ts'
 import { backUp, restore } from '../hosts/backups.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
-import { hostsOf } from '../hosts/hosts.ts'
+import { addressOf, hostsOf } from '../hosts/hosts.ts'
 import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import {
@@ -47,6 +47,12 @@ const intake = '127.0.0.1:9090'
 /** As fast as any other, until a stage slows it down. */
 const slowDa = { passMs: [0, 0], answerMs: 0, hasWebSockets: true } as const
 const withoutDa = 'OUTPUT -p tcp --dport 7980 -j REJECT --reject-with tcp-reset'
+
+/** A relay stands for a DA node, and is gone after a boot. */
+const daNodeOnNode1 = `systemd-run -q --unit=da-node --socket-property=ListenStream=0.0.0.0:7980 /lib/systemd/systemd-socket-proxyd ${addressOf('da')}:7980`
+
+const specOf = ({ runbook }: Hosts, host: string) =>
+  loadRunbook(runbook).nodes.find(({ name }) => name === host) ?? expect.fail(`no ${host}`)
 
 const highest = async (hosts: Hosts) =>
   Math.max(...(await committedBlocks(hosts)).map(({ height }) => height))
@@ -147,6 +153,8 @@ journey(
       'after the migration, every block has transactions and its data is late: no guard acts',
       async (hosts, witness) => {
         await did(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
+        await did(hosts, 'node-1', daNodeOnNode1)
+        await writes({ 'node.da': { address: `http://${addressOf('node-1')}:7980` } })(hosts, '')
         const measured = hostsOf(hosts.names.length, hosts.stateDir, { env: tellsPeak, evhaMs: 600_000 })
         expect(peakMbIn((await ends(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
           memoryMaxMb,
@@ -157,6 +165,47 @@ journey(
         await da.set({ dataLateMs: 2_000 })
         await sendsUntilHeadersWait(hosts, leader)
         await da.set({ dataLateMs: 0 })
+        await includesHead(hosts)
+      },
+    )
+
+    stage(
+      'node-1 is lost with the only DA node: no failover waits for it, and the printed restart leads to another',
+      async (hosts) => {
+        expect((await check(hosts)).facts.map(([, line]) => line)).toContainEqual(
+          expect.stringMatching(/^node-1 +continue +STOPS/),
+        )
+        await allMayLead(hosts)
+        const [leader, others] = [await leaderOf(hosts), hosts.names.slice(1)]
+        if (leader !== 'node-1')
+          await did(
+            hosts,
+            leader,
+            'sh',
+            quoteAll(handOver(specOf(hosts, leader), specOf(hosts, 'node-1')).argv),
+          )
+        await until('node-1 to lead', async () => (await leaderOf(hosts)) === 'node-1' || undefined)
+        await makesBlocks(hosts)
+        await did(hosts, 'node-1', 'sync -f /')
+        await hosts.fault('kill', 'node-1')
+        await makesBlocks(hosts, ...others)
+        const units = await did(
+          hosts,
+          await leaderOf({ ...hosts, names: others }),
+          'journalctl -o cat _PID=1',
+        )
+        expect(units.stdout).toMatch(/Started evha-\d+-da-gone/)
+
+        const { cure } = await blocker(hosts, /no answer from DA/)
+        await writes({ 'node.da': { address: `http://${addressOf('da')}:7980` } })(hosts, '')
+        await types(hosts, cure)
+        await submitsHead(hosts, 'node-2')
+        await hosts.fault('boot', 'node-1')
+        await makesBlocks(hosts)
+        const late = (await check(hosts)).findings.filter(({ id }) => id === 'da-differs')
+        expect(late.map(({ host }) => host)).toEqual(['node-1'])
+        // The repair of the next stage gives it the runbook's DA.
+        await did(hosts, 'node-1', daNodeOnNode1)
         await includesHead(hosts)
       },
     )
@@ -222,14 +271,12 @@ journey(
       "a pause of DA refuses the node's user, and leaves no rule when its process is killed",
       async (hosts) => {
         const leader = await leaderOf(hosts)
-        const spec = runbookFromText(readFileSync(hosts.runbook, 'utf8'), hosts.runbook).nodes.find(
-          ({ name }) => name === leader,
-        )
+        const spec = specOf(hosts, leader)
         const rules = async () => (await did(hosts, leader, 'iptables-legacy-save')).stdout
         const typed = ({ argv }: Command) => did(hosts, leader, 'sh', quoteAll(argv))
         const kill = `systemctl kill -s KILL 'evha-*-da-stop.service'`
-        for (const end of [() => did(hosts, leader, kill), () => typed(resumeDa(spec ?? expect.fail()))]) {
-          await typed(pauseDa(spec ?? expect.fail()))
+        for (const end of [() => did(hosts, leader, kill), () => typed(resumeDa(spec))]) {
+          await typed(pauseDa(spec))
           expect(await rules()).toMatch(/-da-stop-O .*--dport 7980 .*REJECT/)
           await end()
           await until('the end of the pause', async () => !(await rules()).includes('-da-stop') || undefined)
@@ -360,6 +407,27 @@ journey(
       await hosts.evha('check', hosts.runbook, '--fix', '--yes')
       await onAll(hosts, `systemctl is-active ${guardUnit}`)
       await makesBlocks(hosts)
+    })
+
+    stage("the manual's one address for several proxies leaves a host whose proxy stops", async (hosts) => {
+      const shared = '10.78.0.100'
+      const proxies = hosts.names.map((name) => ({ name }))
+      await writes({ traffic: { port: 9090, listen: 9190, proxies } })(hosts, '')
+      await ends(hosts, 0, 'check RUNBOOK --fix --yes')
+      const settings = blockBelow('users.md', '## One address for several proxies', 'text')
+        .replace('eth0', 'host0')
+        .replace('192.0.2.100', shared)
+      await onAll(hosts, 'cat > /etc/keepalived/keepalived.conf && systemctl restart keepalived', settings)
+      const holderBut = (former: string) =>
+        until('a host with the address', async () => {
+          const addresses = await onAll(hosts, 'ip -o address')
+          const holders = hosts.names.filter((_, k) => addresses[k]?.includes(shared))
+          return holders.length === 1 && holders[0] !== former ? holders[0] : undefined
+        })
+      const first = await holderBut('')
+      await did(hosts, first, `systemctl stop evha-proxy-${hosts.chain}`)
+      await holderBut(first)
+      await did(hosts, 'da', `curl -sf -m 30 --noproxy '*' -d shared=1 ${shared}:9190/tx`)
     })
 
     stage(

@@ -17,6 +17,7 @@ import {
   placeOf,
   tokenFindings,
 } from './outlook.ts'
+import { daPlaceOf, isLocalDa, isOnHost, localDaInWords } from './places.ts'
 import { buildCannotPoll, loginRefused, takesLogin } from './polling.ts'
 import { type DaContext, ownRoute } from './route.ts'
 
@@ -31,7 +32,12 @@ export type Change = (spec: NodeSpec) => string
 const inRunbook: Change = ({ name }) =>
   `name it in the runbook under \`da\` of ${name} (address, tokenFile, signingAddresses)`
 
-export const byRestart: Change = (spec) => `${inRunbook(spec)}, then: evha restart RUNBOOK`
+export const byCommand =
+  (command: string): Change =>
+  (spec) =>
+    `${inRunbook(spec)}, then: ${command}`
+
+export const byRestart = byCommand('evha restart RUNBOOK')
 
 /** From this time on DA is named as slow. */
 const slowMs = 2_000
@@ -137,7 +143,7 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
     `it gets no answer from DA on ${place}`,
     isLoopback(host)
       ? `every host needs its own DA node there; or use another DA node, and ${change(spec)}`
-      : `open TCP ${port} to ${host} for this host, and check that DA runs`,
+      : `open TCP ${port} to ${host} for this host, and check that DA runs; if that DA node is lost, use another one of the same network, and ${change(spec)}`,
   )
 }
 
@@ -186,13 +192,12 @@ const nodeOf = ({ spec, route }: DaAnswers) =>
   isLoopback(daTarget(route.daAddress).host) ? `${spec.name} ${placeOf(route)}` : placeOf(route)
 
 function singlePoints(all: readonly DaAnswers[]): Finding[] {
-  const cure = "give each member a DA node of its own, and name it in the runbook under the member's `da`"
+  const cure = all.some(({ tip }) => isLocalDa(tip))
+    ? `${localDaInWords}. Use a real DA network, with a DA node for each member`
+    : "give each member a DA node of its own, and name it in the runbook under the member's `da`"
   const why = 'while it is down no block reaches DA, whichever member leads'
   const hosted = all.flatMap(({ spec }) => {
-    const users = all.filter(({ spec: user, route }) => {
-      const at = daTarget(route.daAddress).host
-      return user.name !== spec.name && !isLoopback(at) && [spec.address, spec.ssh.host].includes(at)
-    })
+    const users = all.filter((one) => one.spec.name !== spec.name && isOnHost(daPlaceOf(one), spec))
     const [user] = users
     if (user === undefined) return []
     return warns(

@@ -108,16 +108,18 @@ const nearerWithinDaBlocks = 30
 /**
  * Waits until the followers have read DA as far as the leader has written. A leader never reads DA, so a follower that
  * is elected earlier keeps its DA-included height for its whole term (node.md: DA-included height). Returns the
- * followers that stopped catching up. `again`: they were level a moment ago, so the wait is short.
+ * followers that stopped catching up. `again`: they were level a moment ago, so the wait is short. `near`: a pause of the
+ * submissions follows, so followers that keep up are waited for only briefly; those that poll DA may never be level without it.
  */
 export async function untilFollowersRead(
   context: CommonContext,
   members: readonly Host[],
   followers: readonly Host[],
   { daBlockTimeMs }: DaPace,
-  again = false,
+  wait: 'level' | 'near' | 'again' = 'level',
 ): Promise<string[]> {
-  const beganMs = context.now()
+  const [beganMs, again] = [context.now(), wait === 'again']
+  const nearMs = (wait === 'level' ? levelWithinDaBlocks : againWithinDaBlocks) * daBlockTimeMs
   const levelMs = (again ? againWithinDaBlocks : levelWithinDaBlocks) * daBlockTimeMs
   let before: number | undefined
   let behind: readonly DaProgress[] = []
@@ -133,7 +135,7 @@ export async function untilFollowersRead(
     behind = own.filter(({ included }) => included < near)
     if (behind.length === 0) nearSinceMs ??= context.now()
     if (own.every(({ included }) => included >= submitted)) return true
-    if (nearSinceMs !== undefined && context.now() - nearSinceMs > levelMs) return true
+    if (nearSinceMs !== undefined && context.now() - nearSinceMs > nearMs) return true
     const lowest = Math.min(...own.map(({ included }) => included))
     if (near - lowest < nearest.blocks) nearest = { blocks: near - lowest, atMs: context.now() }
     if (context.now() - nearest.atMs > Math.max(nearerWithinDaBlocks * daBlockTimeMs, stillMinMs)) return true

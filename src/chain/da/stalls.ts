@@ -1,5 +1,5 @@
 import type { NodeConfig } from '../../evnode/config/config.ts'
-import { isPruned } from '../../evnode/da.ts'
+import { isFromFuture, isPruned } from '../../evnode/da.ts'
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { orNull, until } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
@@ -91,12 +91,24 @@ async function waitsOn(context: CommonContext, host: Host, { lazyMode, blockTime
   }
 }
 
-/** Whether the member's DA node has pruned the place after its last included block; then no start height helps. */
-export async function hasLostItsPlace(context: DaContext, host: Host, config: NodeConfig): Promise<boolean> {
+/**
+ * What a DA node has at the place of the member's last included block; null when that is unknown. After `pruned` or `lost`
+ * no start height helps.
+ */
+export async function lastBlobsOn(
+  context: DaContext,
+  host: Host,
+  config: NodeConfig,
+): Promise<'there' | 'pruned' | 'lost' | null> {
   const at = await includedAt(context, host)
-  if (at === null) return false
+  if (at === null) return null
   const blobs = await orNull(context, () =>
     daBy(context, host, config).headerBlobs(Math.max(1, at), namespaceHexOf(config.daNamespace)),
   )
-  return blobs !== null && isPruned(blobs)
+  if (blobs === null) return null
+  if (isPruned(blobs)) return 'pruned'
+  // A member that has included nothing knows of no blob.
+  if (at === 0) return null
+  if (blobs.kind === 'ok') return blobs.value.length === 0 ? 'lost' : 'there'
+  return isFromFuture(blobs) ? 'lost' : null
 }

@@ -2,7 +2,7 @@ import { askDa } from '../../chain/da/answers.ts'
 import { forcedDowntimes } from '../../chain/da/forced.ts'
 import { takesLogin } from '../../chain/da/polling.ts'
 import { isIn } from '../../cluster/members.ts'
-import type { NodeConfig } from '../../evnode/config/config.ts'
+import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { tryGuardOnDa } from '../../host/guard/guard-status.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
@@ -11,7 +11,7 @@ import { portFindings } from '../../traffic/member-ports.ts'
 import { trafficFindings } from '../../traffic/route-findings.ts'
 import { routeFindings } from '../../traffic/talkers/route.ts'
 import { ifKnown, known, type Measured, measure, NotChecked } from '../measured.ts'
-import { closedRaftLinks } from '../preflight/links.ts'
+import { closedRaftLinks, p2pLinkFindings } from '../preflight/links.ts'
 import { findUnmounted, readUnmounted } from '../preflight/mounts.ts'
 import { dialled, roundTrips } from '../preflight/round-trips.ts'
 import { rosterOf } from '../roster.ts'
@@ -132,7 +132,12 @@ export async function inspectCluster(
     measure('the execution clients cannot be inspected', () => clientFindings(here, readable, roster)),
     // A member that is out has a finding that comes first.
     measure("the members' ports cannot be inspected", async () =>
-      voting.length < context.nodes.length ? [] : portFindings(context),
+      voting.length < context.nodes.length
+        ? []
+        : Promise.all([
+            portFindings(context),
+            p2pLinkFindings(context, voting, (host) => configOf(host).p2pPort ?? defaultP2pPort),
+          ]).then((all) => all.flat()),
     ),
     measure("users' connections cannot be read", () =>
       routeFindings(

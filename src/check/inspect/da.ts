@@ -1,5 +1,5 @@
 import type { DaContext } from '../../chain/da/route.ts'
-import { hasLostItsPlace, inspectStalls } from '../../chain/da/stalls.ts'
+import { inspectStalls, lastBlobsOn } from '../../chain/da/stalls.ts'
 import { includedAt, keptStartHeight, startHeightAt } from '../../chain/da/start-height.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { Host } from '../../step/step.ts'
@@ -24,9 +24,8 @@ export async function inspectDaHeights(context: DaContext, members: readonly DaM
   if (!isComplete) throw new NotChecked({ unknown: 'a member does not report its heights on DA' })
   const late = included.map(async ({ host, ...one }) => {
     const member = members.find((other) => other.host === host)
-    const isPruned =
-      !one.rises && member?.reachesDa === true && (await hasLostItsPlace(context, host, member.config))
-    return { ...one, name: host.spec.name, isPruned }
+    const blobs = !one.rises && member?.reachesDa ? await lastBlobsOn(context, host, member.config) : null
+    return { ...one, name: host.spec.name, isPruned: blobs === 'pruned', isLost: blobs === 'lost' }
   })
   return {
     progress: progress.map(({ host, ...heights }) => ({ name: host.spec.name, ...heights })),

@@ -1,5 +1,6 @@
 import { reads, script } from '../../base/command.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
+import { changedDa } from '../../chain/da/runbook-route.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { polledAddress } from '../../evnode/config/da-polling.ts'
@@ -22,7 +23,7 @@ import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type Finding, warns } from '../../step/finding.ts'
-import { runOk } from '../../step/run-command.ts'
+import { orNull, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { type Measured, measure } from '../measured.ts'
 import type { MemberSettings, Upkeep } from '../snapshot.ts'
@@ -59,6 +60,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guard,
     provedBuilds,
     following,
+    otherDa,
     ...exposed
   ] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
@@ -71,6 +73,8 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guardStatusOn(context, host),
     provedOn(context, host),
     followingOf(context, host, files.unitState.invocation),
+    // A restart names a token file that it cannot read.
+    orNull(context, () => changedDa(context, host, { files })),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
@@ -89,6 +93,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     hasKeeper: hasKeeper(files.unitText),
     following,
     isDaAddressFixed: unitTaking(host, files, polledAddress(config.daAddress)) === null,
+    otherDa: otherDa === null ? ['da.auth_token'] : Object.keys(otherDa),
     isContained,
     exposed: exposed.flat(),
     publicKey,
@@ -114,10 +119,12 @@ export const inspectUpkeep = (spec: NodeSpec) =>
     script(
       `. measure.sh
 . now.sh
+. firewall.sh
 echo "clock=$(now_ms 2>&1 | head -n 1)"
 systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
 echo "data=$(used --block-size=1 "$2")"
-echo "free=$(free_bytes "$2")"`,
+echo "free=$(free_bytes "$2")"
+echo "unsaved=$(unsaved_rules)"`,
       spec.unit,
       homeFiles(spec.home).data,
     ),
@@ -139,6 +146,7 @@ export function readUpkeep(text: string): Upkeep {
     freeBytes: number('the free space for its data', value('free')),
     clockMs: number('its clock', value('clock')),
     unmeasured,
+    ...(value('unsaved') === '' ? {} : { unsavedRules: value('unsaved') }),
   }
 }
 

@@ -1,8 +1,9 @@
 // Whether a cluster's blocks reach DA now, and would after a failover or a restart.
 import { sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
-import { byRestart, jointFindings, ownFindings, submitBlockerIn } from '../../chain/da/access.ts'
+import { byCommand, byRestart, jointFindings, submitBlockerIn } from '../../chain/da/access.ts'
 import { downtimesInWords } from '../../chain/da/forced.ts'
+import { placeOf } from '../../chain/da/outlook.ts'
 import type { Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
 import { readLog } from '../../cluster/da-turns.ts'
@@ -15,6 +16,7 @@ import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { DaHeights, DaStart, MemberSettings, NodeSnapshot, Snapshot } from '../snapshot.ts'
+import { accessFindings, otherDaFindings, restartOf } from './da-route.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
 /** The files of a single sequencer have a finding of their own, and its route may not be the member's. */
@@ -30,7 +32,7 @@ export const daRules: readonly Rule[] = [
     return [
       ...(submitted === null || leads === undefined || (produces !== true && leader === null)
         ? []
-        : [notSubmitted(submitted, leads)]),
+        : [notSubmitted(submitted, leads, snapshot, roster)]),
       ...notIncluded(included, snapshot, roster),
     ]
   }),
@@ -38,8 +40,11 @@ export const daRules: readonly Rule[] = [
   ofCluster('repeated headers on DA', 'onlyWarns', ({ nodes }) =>
     repeatedHeader(nodes.flatMap(({ settings }) => ifKnown(settings)?.guard.repeated ?? [])),
   ),
-  ofEachNode('its access to DA', 'canBlock', (node) =>
-    hasRaftOff(node) ? [] : ownFindings(known(node.da), byRestart),
+  ofEachNode('its access to DA', 'canBlock', (node, _seat, _snapshot, roster) =>
+    hasRaftOff(node) ? [] : accessFindings(node, known(node.da), roster),
+  ),
+  ofEachNode("whether it has the runbook's DA", 'onlyWarns', (node, { is }, snapshot, roster) =>
+    is !== 'in' || hasRaftOff(node) ? [] : otherDaFindings(known(node.settings), snapshot, roster),
   ),
   ofCluster("the members' DA nodes", 'canBlock', ({ nodes }) =>
     jointFindings(nodes.flatMap((node) => (hasRaftOff(node) ? [] : (ifKnown(node.da) ?? [])))),
@@ -65,12 +70,28 @@ export const daRules: readonly Rule[] = [
 
 const lateness = ({ height, waitedMs }: Late) => `block ${height + 1} was made ${duration(waitedMs)} ago`
 
-function blockerOf({ da }: NodeSnapshot): Finding | undefined {
-  const answers = ifKnown(da)
-  return answers === undefined ? undefined : submitBlockerIn(ownFindings(answers, byRestart))
+function blockerOf(node: NodeSnapshot, roster: Roster): Finding | undefined {
+  const answers = ifKnown(node.da)
+  return answers === undefined ? undefined : submitBlockerIn(accessFindings(node, answers, roster))
 }
 
-function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
+/** The cure for a leader that cannot submit. Its guard hands over by itself, unless that would stop the chain. */
+function cureForLeader(leader: NodeSnapshot, { nodes }: Snapshot, roster: Roster): string {
+  const blocker = blockerOf(leader, roster)
+  const own = blocker?.cure ?? readLog(leader)
+  const able = nodes.filter(
+    (node) =>
+      node !== leader &&
+      roster.voting.some(({ spec }) => spec.name === node.spec.name) &&
+      ifKnown(node.da) !== undefined &&
+      blockerOf(node, roster) === undefined,
+  )
+  if (blocker === undefined || able.length === 0 || roster.voting.length > roster.quorum) return own
+  const names = able.map(({ spec }) => spec.name).join(', ')
+  return `${own}. Or let ${names} lead, which can submit. No guard does that beside a bare majority, because the chain pauses: ${restartOf(roster, leader.spec.name)}`
+}
+
+function notSubmitted(submitted: Late, leader: NodeSnapshot, snapshot: Snapshot, roster: Roster): Finding {
   const { name } = leader.spec
   const why = 'blocks that are not on DA are not final, and only this cluster has them'
   const seen = `${lateness(submitted)}, and is not submitted`
@@ -83,22 +104,20 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
       'wait, and check again',
       seen,
     )
-  const cure = blockerOf(leader)?.cure ?? readLog(leader)
+  const cause = blockerOf(leader, roster)?.what
   return blocks(
     'da-not-submitted',
     name,
-    `it is the leader, and no block after ${submitted.height} reaches DA`,
+    `it is the leader, and no block after ${submitted.height} reaches DA${cause === undefined ? '' : `: ${cause}`}`,
     why,
-    cure,
+    cureForLeader(leader, snapshot, roster),
     seen,
   )
 }
 
-function notIncluded(
-  late: DaHeights['included'],
-  { nodes }: Snapshot,
-  { voting: { length: running }, leader, quorum }: Roster,
-): Finding[] {
+function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: Roster): Finding[] {
+  const { leader, quorum } = roster
+  const running = roster.voting.length
   const why =
     'later blocks do not become final on this member, and it cannot prune them; as leader it would not catch up'
   const areAllLost = late.filter(({ isPruned }) => isPruned).length === running
@@ -128,6 +147,14 @@ function notIncluded(
       )
     if (known(node.da).head.kind !== 'ok' || known(node.da).endsSubscriptions === true)
       return found('', 'fix its access to DA first: see the other finding of this node')
+    if (one.isLost)
+      return {
+        ...found('', blobsLostCure(byCommand(restartOf(roster))(node.spec))),
+        id: 'da-blobs-lost',
+        what: `DA on ${placeOf(known(node.da).route)} has lost the chain's blobs, so its DA-included height stays at ${one.height}`,
+        why: 'the members still have every block. But DA no longer proves the blocks that were submitted before, and no node can sync them from DA',
+        evidence: `this member has read block ${one.height} on DA, and its DA node has nothing at that place now`,
+      }
     if (areAllLost)
       return found(
         ', and DA has pruned the next blocks',
@@ -149,6 +176,9 @@ function notIncluded(
     return found('', hasKeeper ? 'evha restart RUNBOOK' : fixAndRestart)
   })
 }
+
+const blobsLostCure = (change: string) =>
+  `if another DA node of the chain's network has the blobs, ${change}. A local DA cannot get them back after a restart: blocks keep coming, but they do not become final on this member again. For finality, begin a new chain on a real DA network: evha init --new`
 
 /** Operators of full nodes get a day to hear of it. */
 const repeatShownMs = 86_400_000

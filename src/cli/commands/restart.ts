@@ -36,6 +36,7 @@ interface Options extends DryRunOption {
   readonly reboot?: true
   readonly node?: string
   readonly leader?: string
+  readonly without?: readonly string[]
   readonly clientBinary?: string
   readonly clientImage?: string
   readonly clientSpec?: string
@@ -46,7 +47,8 @@ interface Options extends DryRunOption {
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value]
 
-const ofAll = (flags: string, says: string) => new Option(flags, says).conflicts(['node', 'leader', 'reboot'])
+const ofAll = (flags: string, says: string) =>
+  new Option(flags, says).conflicts(['node', 'leader', 'reboot', 'without'])
 
 /** `evha restart RUNBOOK` */
 export function addRestart(program: Command, act: Act): void {
@@ -98,11 +100,17 @@ export function addRestart(program: Command, act: Act): void {
         'node',
       ]),
     )
+    .addOption(
+      new Option('--without <name>', 'leave out a member that is down, to change DA meanwhile; repeatable')
+        .argParser(collect)
+        .conflicts(['binary', 'image', 'config', 'passphraseFile', 'reboot', 'leader']),
+    )
     .addOption(dryRunOption())
     .action((runbook: string, { dryRun, ...written }: Options) =>
       act(async (shared) => {
         const named = written.node ?? written.leader
         if (named !== undefined) refuseUnknownNodes(runbook, [named])
+        if (written.without !== undefined) refuseWithout(runbook, written.without, named)
         const asked = await askedIn(written)
         const chosen = (ask: PassphraseOf | undefined) => procedureFor(runbook, asked, ask)
         if (dryRun) return startOrDryRun(chosen, runbook, { dryRun, asked }, shared)
@@ -114,6 +122,22 @@ export function addRestart(program: Command, act: Act): void {
           ),
         )
       }),
+    )
+}
+
+function refuseWithout(path: string, without: readonly string[], node: string | undefined): void {
+  refuseUnknownNodes(path, without)
+  if (node !== undefined && without.includes(node))
+    throw usage(
+      `${node} is the node to restart, so --without cannot name it`,
+      'name only members that are down',
+    )
+  const { nodes, quorum } = loadRunbook(path)
+  const left = nodes.length - new Set(without).size
+  if (left < quorum)
+    throw usage(
+      `--without leaves ${left} of ${nodes.length} members, and a majority needs ${quorum}`,
+      'bring a member back first; if their disks are lost for good: evha recover RUNBOOK',
     )
 }
 

@@ -1,7 +1,7 @@
 import { reads, sh } from '../../base/command.ts'
 import { rethrowIfStopped, rethrowUnless } from '../../base/errors.ts'
 import { highest, progressOf } from '../../chain/da/progress.ts'
-import { hasLostItsPlace } from '../../chain/da/stalls.ts'
+import { lastBlobsOn } from '../../chain/da/stalls.ts'
 import { firstOther } from '../../chain/first-other.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { compareChains, comparedMax } from '../../check/inspect/chains.ts'
@@ -128,7 +128,7 @@ async function hasLostDa(context: RepairContext, host: Host): Promise<boolean> {
   ])
   return (
     highest(own, 'included') < highest(others, 'included') &&
-    hasLostItsPlace(context, host, await configOn(context, host))
+    (await lastBlobsOn(context, host, await configOn(context, host))) === 'pruned'
   )
 }
 

@@ -1,5 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { inspectRoutes, slowestMs } from '../../chain/da/access.ts'
+import { changedDa } from '../../chain/da/runbook-route.ts'
 import { bareHostFindings, p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { linkFindings } from '../../check/preflight/links.ts'
 import { membersIn } from '../../check/rules/settings.ts'
@@ -60,10 +61,13 @@ export const check: Step<'check', ReplaceFacts> = {
       newClientFindings(context, coming, found),
       ...coming.map((host) => inspectNew(context, host, found)),
     ])
-    // A member that stays must not hold up the replacement of the host that had its DA node.
-    const ofNew = da.findings.filter(({ host }) => change.comes.includes(host))
+    const otherDa = await onEach(staying, (host) => changedDa(context, host))
+    const changing = change.stays.filter((name) => Object.keys(otherDa[name] ?? {}).length > 0)
+    // A member that keeps its DA must not hold up the replacement of the host that had its DA node.
+    const ofNew = da.findings.filter(({ host }) => [...change.comes, ...changing].includes(host))
     refuseBlocked([...links, ...ofNew, ...findings.flat()], true)
-    return done({ ...found, daAnswerMs: slowestMs(da.all) })
+    const newDa = Object.fromEntries(changing.map((name) => [name, da.daPolls.includes(name)]))
+    return done({ ...found, daAnswerMs: slowestMs(da.all), newDa })
   },
 }
 

@@ -42,7 +42,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   changesOnly: (context) => listTrials(context, 'replace', hostsThat(context, 'stays')),
   verify: async (context, measured) => {
     if (measured === undefined) return notYet('the trial starts have not run yet')
-    const { comes, leaves, stays } = fact(context, 'check')
+    const { comes, leaves, stays, newDa = {} } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
     if (times >= timesMax)
       throw stuck(
@@ -68,6 +68,9 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
           'the chain',
           `stops for ${usualDowntime('restartOfAll', fact(context, 'check'))}, while the members that stay restart with the new member list`,
         ],
+        ...Object.keys(newDa).map(
+          (name) => ['DA', `${name} gets the runbook's DA with that restart`] as const,
+        ),
         ...daRows(fact(context, 'check').daAnswerMs),
         ...routeRows(context),
         ['if it fails', 'the members start again as they were, even if this workstation is lost'],

@@ -14,8 +14,10 @@ export interface Change {
 
 /** The results of a replacement's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface ReplaceFacts extends CopyFacts {
-  /** The cluster by the members that stay. */
-  check: FoundCluster & CopyFacts['check'] & Change & { readonly daAnswerMs?: number }
+  /** The cluster by the members that stay. `newDa`: those of them that get the runbook's DA, and whether each is to poll it. */
+  check: FoundCluster &
+    CopyFacts['check'] &
+    Change & { readonly daAnswerMs?: number; readonly newDa?: Readonly<Record<string, boolean>> }
   layNew: { readonly laid: readonly string[] }
   copyStore: { readonly bytes: number }
   stageMembers: { readonly stamp: string }

@@ -1,4 +1,5 @@
 import { Secret } from '../../base/secret.ts'
+import { changedDa } from '../../chain/da/runbook-route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { bootstrapAgain, stampOf } from '../../cluster/member/trial/smoke.ts'
 import type { TrialContext } from '../../cluster/member/trial/trial.ts'
@@ -101,7 +102,7 @@ export const stageListsAgain = (context: ReplaceContext): Promise<Record<string,
   })
 
 /**
- * Installs the live configuration with the new list, and once more for the trial, which has its own directory and perhaps
+ * Installs the live configuration with the new list and the runbook's DA, and once more for the trial, which has its own directory and perhaps
  * its own list.
  */
 async function installNext(
@@ -111,8 +112,14 @@ async function installNext(
 ): Promise<void> {
   const { spec } = host
   const owner = serviceUser(context, spec)
-  const { unit, configText } = await readNodeFiles(context, host)
-  const list = memberList({ nodeId: spec.name, members: raftMembers(context.runbook) })
+  const files = await readNodeFiles(context, host)
+  const { unit, configText } = files
+  const polls = fact(context, 'check').newDa?.[spec.name]
+  const list = {
+    ...memberList({ nodeId: spec.name, members: raftMembers(context.runbook) }),
+    // The host that leaves may have had the DA node.
+    ...(polls === undefined ? {} : await changedDa(context, host, { files, polls })),
+  }
   const onTrial = raftUnit(unit, { home: spec.home })
   const moved = Object.entries(onTrial.moved).filter(([key]) => !onTrial.stays.includes(key))
   const trial = {

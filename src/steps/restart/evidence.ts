@@ -13,6 +13,7 @@ import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import { clientRows } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { askedNodes, stageAgain } from './install-files.ts'
+import { isBareMajority } from './present.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -21,7 +22,8 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
   name: 'weighRestart',
   plan: () => ['check once more that every node is healthy, and show the order of the restarts'],
   apply: async (context) => {
-    await keepRoute(context)
+    // A route that is installed now would lack the members that are down.
+    if (askedOf(context).without === undefined) await keepRoute(context)
     // A restart one by one stops no chain.
     if (!askedOf(context).together) return stageAgain(context).then(() => ({}))
     const members = { mode: 'raft', on: context.nodes } as const
@@ -39,12 +41,12 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
     const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: wholeTimeoutMs,
     })
-    const names = context.nodes.map(({ spec }) => spec.name)
+    const { nodes: all } = context.runbook
     const order = askedNodes(context, leader)
       .map(({ spec }) => spec.name)
       .sort((a, b) => Number(a === leader) - Number(b === leader))
     const successor = askedOf(context).leader
-    const da = await daEvidence(context, { members: context.nodes, leader })
+    const da = await daEvidence(context, { members: context.nodes, leader }, askedNodes(context, leader))
     // A failed trial must not take a new setting back, nor hold up the restart of one member.
     const { isNew, isOnlyPolling = false } = fact(context, 'layNew')
     const isPlain = Object.keys(askedOf(context)).length === 0 && (!isNew || isOnlyPolling)
@@ -59,7 +61,8 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         binaries: fact(context, 'check').binaries,
       }),
       evidence: [
-        ['cluster', `${voting.length} of ${names.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
+        ['cluster', `${voting.length} of ${all.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
+        ...withoutRows(context),
         ...da.rows,
         ['order', askedOf(context).together ? 'all at once, at one height' : order.join(', ')],
         ...(successor === undefined ? [] : [['next leader', successor] as const]),
@@ -78,6 +81,13 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
 
 function downtimeRows(context: StepContext<RestartFacts>, hasLeader: boolean): (readonly [string, string])[] {
   const { together, halt } = askedOf(context)
+  if (isBareMajority(context))
+    return [
+      [
+        'the chain',
+        'PAUSES at each restart, for up to a minute, because a majority needs every member that runs',
+      ],
+    ]
   if (!together)
     return [
       ['meanwhile', 'one node at a time is down; the next follows when all are healthy again'],
@@ -100,6 +110,14 @@ function downtimeRows(context: StepContext<RestartFacts>, hasLeader: boolean): (
       'without evha',
       'stopped members do not start by themselves; `evha resume` continues, `evha abort` starts them',
     ],
+  ]
+}
+
+function withoutRows(context: StepContext<RestartFacts>): (readonly [string, string])[] {
+  const { without = [] } = askedOf(context)
+  if (without.length === 0) return []
+  return [
+    ['without', `${without.join(', ')}: left as it is; when it is back, \`evha check\` names what it lacks`],
   ]
 }
 

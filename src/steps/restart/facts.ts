@@ -17,6 +17,8 @@ export interface AskedRestart extends AskedVersion {
   readonly node?: string
   /** This member is elected, and only the former leader is restarted. */
   readonly leader?: string
+  /** These members are down, and are left as they are. */
+  readonly without?: readonly string[]
   /** Each execution client is restarted, with these changes. */
   readonly client?: AskedClient
   /** All members stop at one height; with `halt` they start only after another gate. */

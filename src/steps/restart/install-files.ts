@@ -1,6 +1,7 @@
 import { Secret } from '../../base/secret.ts'
 import { shouldPoll, unitTaking } from '../../chain/da/polling.ts'
 import { type DaContext, ownRoute } from '../../chain/da/route.ts'
+import { changedDa } from '../../chain/da/runbook-route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { pointless } from '../../cluster/found.ts'
 import {
@@ -14,8 +15,7 @@ import { beside, forgetOld } from '../../cluster/member/version/swap.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
-import { addressFor, daAddressKey, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
-import { routeSettings } from '../../evnode/config/da-route.ts'
+import { daAddressKey, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { changedTogether } from '../../evnode/config/may-differ.ts'
 import { replaceFlag } from '../../evnode/unit/edit-flags.ts'
@@ -37,9 +37,11 @@ import { installPassphrase } from './new-passphrase.ts'
 
 /** The nodes that this run restarts. */
 export function askedNodes(context: Pick<StepContext, 'asked' | 'nodes'>, leads?: string): Host[] {
-  const { node, leader } = askedOf(context)
+  const { node, leader, without = [] } = askedOf(context)
   return context.nodes.filter(({ spec: { name } }) =>
-    leader === undefined ? name === (node ?? name) : name === leads && name !== leader,
+    leader === undefined
+      ? name === (node ?? name) && !without.includes(name)
+      : name === leads && name !== leader,
   )
 }
 
@@ -88,7 +90,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const hosts = askedNodes(context)
     const builds = isAsked ? await installBuilds(context) : {}
     const daPolls = await onEach(hosts, (host) => willPoll(context, host, builds[host.spec.name]))
-    const da = await onEach(hosts, (host) => changedDa(context, host, daPolls[host.spec.name]))
+    const da = await onEach(hosts, (host) => changedDa(context, host, { polls: daPolls[host.spec.name] }))
     if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
     const isOnlyPolling =
       !isAsked && Object.values(await onEach(hosts, (host) => changedDa(context, host))).every(isEmpty)
@@ -126,7 +128,7 @@ export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<s
     const { spec } = host
     const settings = {
       ...askedOf(context).config,
-      ...(await changedDa(context, host, fact(context, 'layNew').daPolls?.[spec.name])),
+      ...(await changedDa(context, host, { polls: fact(context, 'layNew').daPolls?.[spec.name] })),
     }
     await runOk(context, host, remove('remove the staged evnode.yaml', [newConfig(spec).next]))
     if (!isEmpty(settings)) await installConfig(context, host, settings)
@@ -167,23 +169,6 @@ async function willPoll(context: DaContext, host: Host, build?: Build | null): P
     build ?? (await binaryOn(context, host, host.spec.binary)),
     isSameNode,
   )
-}
-
-/**
- * The runbook's way to DA for a node, where the node has another one: so a restart also changes a token. Without `polls`
- * the node follows DA as it does now.
- */
-async function changedDa(context: CommonContext, host: Host, polls?: boolean): Promise<ConfigChanges> {
-  const [{ daAddress: own, ...route }, files] = await Promise.all([
-    ownRoute(context, host),
-    readNodeFiles(context, host),
-  ])
-  const present = effectiveConfig(files).daAddress
-  const address = addressFor(own ?? present, polls ?? isPolled(present))
-  const others = Object.entries(routeSettings(route)).filter(
-    ([key, value]) => mergeConfig(files.configText, { [key]: value }).diff.length > 0,
-  )
-  return { ...Object.fromEntries(others), ...(address === present ? {} : { [daAddressKey]: address }) }
 }
 
 /** A tag may name another content on each host. */

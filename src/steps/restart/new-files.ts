@@ -14,6 +14,7 @@ import { fact, type Host, type StepContext } from '../../step/step.ts'
 import type { Stopping } from '../../traffic/intake.ts'
 import { restartMemberClient } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
+import { isBareMajority } from './present.ts'
 
 export const newConfig = (spec: NodeSpec) => beside(configPath(spec))
 
@@ -53,7 +54,9 @@ export async function restartWith(
   await restartMemberClient(context, host, 'start')
 }
 
-export function stoppingOf(context: StepContext<RestartFacts>, who: readonly Host[]): Stopping {
+/** A leader exits when it loses its majority, so it then counts as stopping too. */
+export function stoppingOf(context: StepContext<RestartFacts>, hosts: readonly Host[]): Stopping {
+  const who = isBareMajority(context) ? context.nodes : hosts
   const { client, reboot } = askedOf(context)
   return { who, pace: fact(context, 'check'), until: 'empty', withClients: (client ?? reboot) !== undefined }
 }

@@ -8,6 +8,7 @@ import { collectRestartEvidence } from './evidence.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { askedNodes, installFiles } from './install-files.ts'
 import { findKeyFiles, readNewPassphrase } from './new-passphrase.ts'
+import { amongPresent } from './present.ts'
 import { putOldBack } from './put-old-back.ts'
 import { refuseDisabled } from './reboot.ts'
 import { restartNode } from './restart-node.ts'
@@ -38,5 +39,14 @@ const check: Step<'check', RestartFacts> = {
 
 const shared = { check, layNew: installFiles, weighRestart: collectRestartEvidence, clearUp }
 
-export const restartSteps = { ...shared, chooseNode, restartNode, seeBack, putOldBack }
+export const restartSteps = {
+  check: amongPresent(check),
+  layNew: amongPresent(installFiles),
+  weighRestart: amongPresent(collectRestartEvidence),
+  clearUp: amongPresent(clearUp),
+  chooseNode: amongPresent(chooseNode),
+  restartNode: amongPresent(restartNode),
+  seeBack: amongPresent(seeBack),
+  putOldBack: amongPresent(putOldBack),
+}
 export const haltSteps = { ...shared, haltAll, swapAll, weighStart, startAll, startOld }

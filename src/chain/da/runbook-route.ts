@@ -1,0 +1,29 @@
+// How a member's way to DA differs from the runbook's.
+import { type ConfigChanges, mergeConfig } from '../../evnode/config/config.ts'
+import { addressFor, daAddressKey, isPolled } from '../../evnode/config/da-polling.ts'
+import { routeSettings } from '../../evnode/config/da-route.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { ownRoute } from './route.ts'
+
+/**
+ * The runbook's settings that the member lacks, a new token too. Without `polls` the member follows DA as it does now.
+ * Throws EvhaError 'blocked' when the token's file cannot be read.
+ */
+export async function changedDa(
+  context: CommonContext,
+  host: Host,
+  { polls, files }: { readonly polls?: boolean | undefined; readonly files?: NodeFiles } = {},
+): Promise<ConfigChanges> {
+  const [{ daAddress: own, ...route }, now] = await Promise.all([
+    ownRoute(context, host),
+    files ?? readNodeFiles(context, host),
+  ])
+  const present = effectiveConfig(now).daAddress
+  const address = addressFor(own ?? present, polls ?? isPolled(present))
+  const others = Object.entries(routeSettings(route)).filter(
+    ([key, value]) => mergeConfig(now.configText, { [key]: value }).diff.length > 0,
+  )
+  return { ...Object.fromEntries(others), ...(address === present ? {} : { [daAddressKey]: address }) }
+}

@@ -1,0 +1,50 @@
+// Whether each member reaches DA by the runbook's route, and the command that changes that now.
+import { byCommand, ownFindings } from '../../chain/da/access.ts'
+import type { DaAnswers } from '../../chain/da/answers.ts'
+import { daPlaceOf, isOnHost } from '../../chain/da/places.ts'
+import { type Finding, warns } from '../../step/finding.ts'
+import { ifKnown } from '../measured.ts'
+import type { Roster } from '../roster.ts'
+import type { MemberSettings, NodeSnapshot, Snapshot } from '../snapshot.ts'
+
+/** A restart must be told of the members that are out. */
+export function restartOf({ seats, voting }: Roster, node?: string): string {
+  const without = seats.filter((seat) => !voting.includes(seat)).map(({ spec }) => ` --without ${spec.name}`)
+  return `evha restart RUNBOOK${node === undefined ? '' : ` --node ${node}`}${without.join('')}`
+}
+
+const differs = ({ settings }: NodeSnapshot) => (ifKnown(settings)?.otherDa?.length ?? 0) > 0
+
+/** No port can be opened on a host that is lost, and the runbook may name the next DA node already. */
+export function accessFindings(node: NodeSnapshot, answers: DaAnswers, roster: Roster): Finding[] {
+  const hasQuorum = roster.voting.length >= roster.quorum
+  const command = hasQuorum ? restartOf(roster) : 'evha restart RUNBOOK'
+  const change = byCommand(command)
+  const lost = roster.seats.find(({ is, spec }) => is === 'hostLost' && isOnHost(daPlaceOf(answers), spec))
+  return ownFindings(answers, change).map((finding) => {
+    if (finding.id !== 'da-unreachable') return finding
+    if (differs(node) && hasQuorum)
+      return { ...finding, cure: `the runbook names another way to DA: ${command}` }
+    if (lost === undefined) return finding
+    const cure = `that DA node is on ${lost.spec.name}: bring that host back; or use another DA node of the same network, and ${change(node.spec)}`
+    return { ...finding, cure }
+  })
+}
+
+export function otherDaFindings(
+  { spec, otherDa = [] }: MemberSettings,
+  { nodes }: Snapshot,
+  roster: Roster,
+): Finding[] {
+  if (otherDa.length === 0) return []
+  return [
+    warns(
+      'da-differs',
+      spec.name,
+      `its ${otherDa.join(', ')} ${otherDa.length === 1 ? 'is' : 'are'} not what the runbook names`,
+      "a member gets the runbook's DA only with a restart by evha",
+      restartOf(roster, nodes.filter(differs).length === 1 ? spec.name : undefined),
+      "its evnode.yaml and its unit, compared with the runbook's `da`",
+    ),
+  ]
+}

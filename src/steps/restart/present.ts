@@ -1,0 +1,32 @@
+// A restart beside members that are down. Its steps see only the others.
+import type { Step, StepContext } from '../../step/step.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
+
+type Context = StepContext<RestartFacts>
+
+/** The majority stays that of the whole cluster. */
+function present(context: Context): Context {
+  const { without = [] } = askedOf(context)
+  if (without.length === 0) return context
+  const nodes = context.nodes.filter(({ spec }) => !without.includes(spec.name))
+  const source = nodes.find((host) => host === context.source) ?? nodes[0] ?? context.source
+  return { ...context, nodes, source, peers: nodes.filter((host) => host !== source) }
+}
+
+export function amongPresent<K extends keyof RestartFacts>(
+  step: Step<K, RestartFacts>,
+): Step<K, RestartFacts> {
+  const { precheck, changesOnly } = step
+  return {
+    ...step,
+    plan: (context) => step.plan(present(context)),
+    apply: (context) => step.apply(present(context)),
+    verify: (context, measured) => step.verify(present(context), measured),
+    ...(precheck && { precheck: (context: Context) => precheck(present(context)) }),
+    ...(changesOnly && { changesOnly: (context: Context) => changesOnly(present(context)) }),
+  }
+}
+
+/** Every member that runs is needed for a majority, so each restart stops the chain. */
+export const isBareMajority = ({ nodes, quorum }: Pick<Context, 'nodes' | 'quorum'>): boolean =>
+  nodes.length <= quorum
