@@ -21,6 +21,7 @@ export interface DraftNode {
   readonly p2pPort?: number
   readonly passphraseFile?: string
   readonly paths?: NodePaths
+  readonly da?: { readonly address: string; readonly tokenFile?: string }
 }
 
 /** The proxies that the operator has chosen. One without `ssh` is on the node of that name. */
@@ -226,8 +227,9 @@ function nodeText(node: DraftNode): string {
       evha: ${yaml(own.evha)}
       run: ${yaml(own.run)}
 `
+  const da = Object.entries(node.da ?? {}).map(([key, value]) => `      ${key}: ${yaml(value)}\n`)
   return `  # found: ${note(node.note)}
-${nodePlace(node)}${keys.join('')}${paths}`
+${nodePlace(node)}${keys.join('')}${da.length === 0 ? '' : `    da:\n${da.join('')}`}${paths}`
 }
 
 /** The keys that every node has. */

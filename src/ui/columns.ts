@@ -30,7 +30,7 @@ export function twoColumns(
 }
 
 const programs =
-  'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|chmod|chown|cp|mv|rm|ss|df|mount|timedatectl|useradd|sudo|ssh-keygen|traffic:'
+  'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|firewall-cmd|chmod|chown|cp|mv|rm|ss|df|mount|timedatectl|useradd|sudo|ssh-keygen|traffic:'
 const verbs =
   'init|attach|check|plan|rehearse|migrate|rollback|bootstrap|watch|restart|drill|repair|replace|recover|status|explain|resume|pause|abort|adopt|lock|put-away|report'
 /** A command stands between backticks, or begins a clause and lasts to its end. */

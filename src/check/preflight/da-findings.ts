@@ -1,5 +1,6 @@
 import { inspectRoutes, type Routes } from '../../chain/da/access.ts'
 import { forcedFindings } from '../../chain/da/forced.ts'
+import { type DaPlace, daPlaceOf } from '../../chain/da/places.ts'
 import { inheritedRoute } from '../../chain/da/polling.ts'
 import { inspectStalls } from '../../chain/da/stalls.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
@@ -14,9 +15,9 @@ export async function daFindings(
   live: SourceFiles,
   config: NodeConfig,
   build: Build | null,
-): Promise<Omit<Routes, 'all'>> {
+): Promise<Omit<Routes, 'all'> & { readonly daPlaces: readonly DaPlace[] }> {
   const { source, nodes, runbook } = context
-  const [{ findings, daPolls }, stalls] = await Promise.all([
+  const [{ all, findings, daPolls }, stalls] = await Promise.all([
     inspectRoutes(
       context,
       nodes,
@@ -26,7 +27,11 @@ export async function daFindings(
     ),
     stallFindings(context, config),
   ])
-  return { findings: [...findings, ...stalls, ...forcedFindings(source.spec.name, config, runbook)], daPolls }
+  return {
+    findings: [...findings, ...stalls, ...forcedFindings(source.spec.name, config, runbook)],
+    daPolls,
+    daPlaces: all.map(daPlaceOf),
+  }
 }
 
 /** The members get these heights with the store. */

@@ -1,6 +1,7 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { reads } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
+import { lossRows } from '../../check/host-loss.ts'
 import { inspectCluster, type uncompared } from '../../check/inspect/cluster.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { ifKnown } from '../../check/measured.ts'
@@ -145,7 +146,7 @@ async function preflightOn(
     const verdict = judge(snapshot)
     const heights = verdict.roster.seats.map(({ is, height }) => (is === 'in' ? height : null))
     const next = lastCheckAfter(snapshot, heights, last?.before)
-    return { report: clusterReport(runbook.chain, snapshot, verdict), seen: null, reached: all, next }
+    return { report: clusterReport(runbook, snapshot, verdict), seen: null, reached: all, next }
   }
   const onDa =
     last === undefined || facts === null ? null : await singleAgainstDa(context, facts.head, last.before)
@@ -206,7 +207,7 @@ interface InspectedHosts {
 
 async function liveHosts(context: StepContext): Promise<InspectedHosts> {
   const inspected = await checkHosts(context)
-  return { ...inspected, rows: inspected.facts === null ? null : told(inspected.facts) }
+  return { ...inspected, rows: inspected.facts === null ? null : told(inspected.facts, context.runbook) }
 }
 
 /** The hosts of a new chain; once the chain has begun, the state of its cluster matters instead. */
@@ -222,7 +223,8 @@ async function bareHosts(context: StepContext): Promise<InspectedHosts> {
   }
 }
 
-function told(facts: MigrationFacts['check']): CheckReport['facts'] {
+function told(facts: MigrationFacts['check'], runbook: LoadedRunbook): CheckReport['facts'] {
+  const { daPlaces = [] } = facts
   return [
     ['chain', facts.chainId],
     ['head', String(facts.head)],
@@ -237,6 +239,7 @@ function told(facts: MigrationFacts['check']): CheckReport['facts'] {
     ],
     ['binary', `${facts.binarySha256.slice(0, 12)}…${facts.standIn ? ' (stand-in)' : ''}`],
     ['version', versionInWords(facts.version ?? '')],
+    ...(daPlaces.length < runbook.nodes.length ? [] : lossRows(runbook, daPlaces)),
   ]
 }
 

@@ -1,5 +1,7 @@
 import { duration, time } from '../../base/time-words.ts'
 import { daysInWords, fundsLastMs } from '../../chain/da/outlook.ts'
+import { daPlaceOf } from '../../chain/da/places.ts'
+import { type Cluster, lossRows } from '../../check/host-loss.ts'
 import { ifKnown } from '../../check/measured.ts'
 import { largestOf } from '../../check/preflight/round-trips.ts'
 import { logReachMs } from '../../check/rules/settings.ts'
@@ -11,7 +13,8 @@ import type { CheckReport } from '../../run/api.ts'
 export const roundTripInWords = (ms: number | null): string => (ms === null ? 'not measured' : `${ms} ms`)
 
 /** What `check` prints for a cluster. */
-export function clusterReport(chain: string, snapshot: Snapshot, verdict: Verdict): CheckReport {
+export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Verdict): CheckReport {
+  const { chain } = runbook
   const { state, spare, roster, findings, cause } = verdict
   const progress = ifKnown(snapshot.daHeights)?.progress ?? []
   const nodes = snapshot.nodes.map(({ spec: { name } }) => {
@@ -24,6 +27,12 @@ export function clusterReport(chain: string, snapshot: Snapshot, verdict: Verdic
   const reaches = settings.filter(({ damage }) => damage !== 'raft').map(logReachMs)
   const trips = ifKnown(snapshot.roundTrips) ?? []
   const unknown = roster.seats.filter(({ is }) => is === 'unknown').length
+  const daPlaces = snapshot.nodes.flatMap(({ spec, da }) => {
+    const answers = ifKnown(da)
+    return answers !== undefined && roster.voting.some((seat) => seat.spec.name === spec.name)
+      ? daPlaceOf(answers)
+      : []
+  })
   return {
     version: 1,
     chain,
@@ -43,6 +52,7 @@ export function clusterReport(chain: string, snapshot: Snapshot, verdict: Verdic
         `${roster.voting.length} of ${nodes.length}${unknown === 0 ? '' : `; ${unknown} not checked`}`,
       ],
       ['failures tolerated', unknown === 0 ? String(spare) : 'not known'],
+      ...(unknown === 0 && daPlaces.length === roster.voting.length ? lossRows(runbook, daPlaces) : []),
       ...nodes
         .filter(({ included }) => included !== null)
         .map(

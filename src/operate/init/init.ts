@@ -24,6 +24,7 @@ import {
   inspectMembers,
   refuseMissing,
 } from './init-cluster.ts'
+import { type AskDa, withOwnDa } from './init-da.ts'
 import { addressOf, draftOf, type FoundPeer, type InitFindings, type InitOptions } from './init-draft.ts'
 import {
   heard,
@@ -56,6 +57,7 @@ export async function initRunbook(
   choose: ChooseUnit,
   ask?: PassphraseOf,
   askProxy: (port: number) => Promise<string> = () => Promise.resolve('none'),
+  askDa: AskDa = () => Promise.resolve({}),
 ): Promise<InitResult> {
   refuseCount(wishes.peers.length)
   const keys: Keys = {
@@ -85,15 +87,13 @@ export async function initRunbook(
     }))
     const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
     const findings = { wishes, source: placed[0] ?? source, found, peers: seen, rttMaxMs }
-    const draft = draftOf(findings)
+    const { draft, warnings } = await withOwnDa(findings, draftOf(findings), askDa)
     const port = 'port' in draft.traffic ? draft.traffic.port : walletPort
-    if (port === null) return written(findings, draft)
+    if (port === null) return written(findings, draft, warnings)
     const proxy = wishes.proxy ?? (await askProxy(port))
-    if (proxy === 'none') return written(findings, draft)
-    return written(findings, {
-      ...draft,
-      route: await routeFor(proxy, port, named, (typed) => openNamed('proxy-1', typed, keys, ask)),
-    })
+    if (proxy === 'none') return written(findings, draft, warnings)
+    const route = await routeFor(proxy, port, named, (typed) => openNamed('proxy-1', typed, keys, ask))
+    return written(findings, { ...draft, route }, warnings)
   } finally {
     await Promise.all(named.map(({ remote }) => remote.close()))
   }
@@ -208,13 +208,13 @@ function checkedText(draft: RunbookDraft): string {
   return text
 }
 
-function written(seen: InitFindings, draft: RunbookDraft): InitResult {
+function written(seen: InitFindings, draft: RunbookDraft, ofDa: readonly string[]): InitResult {
   return {
     chain: draft.chain,
     isCluster: false,
     text: checkedText(draft),
     found: foundRows(seen, draft),
     assumed: assumptions(seen, draft),
-    warnings: warningsIn(seen),
+    warnings: [...warningsIn(seen), ...ofDa],
   }
 }

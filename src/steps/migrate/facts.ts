@@ -1,4 +1,5 @@
 import type { Decision } from '../../base/names.ts'
+import type { DaPlace } from '../../chain/da/places.ts'
 import type { PoolsFact } from '../../evm/mesh/facts.ts'
 import type { MeasuredPace } from '../../evnode/config/block-pace.ts'
 import type {
@@ -27,8 +28,12 @@ export type MigrationSteps = StepsOf<MigrationFacts>
 
 /** The results of every step. Plain JSON without secrets, because it goes into the journal. */
 export interface MigrationFacts {
-  /** `daPolls`: the members that are to poll DA. It and `pace` are absent in older journals. */
-  check: SeenSingle & { readonly pace?: PredictedPace; readonly daPolls?: readonly string[] }
+  /** `daPolls`: the members that are to poll DA. It, `daPlaces` and `pace` are absent in older journals. */
+  check: SeenSingle & {
+    readonly pace?: PredictedPace
+    readonly daPolls?: readonly string[]
+    readonly daPlaces?: readonly DaPlace[]
+  }
   preparePeers: {
     readonly peerIds: Readonly<Record<string, string>>
     readonly configSha256: Readonly<Record<string, string>>

@@ -1,3 +1,4 @@
+import { lossLabel } from '../../check/host-loss.ts'
 import type { CheckReport, Finding } from '../../run/api.ts'
 import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
@@ -14,6 +15,7 @@ const mainFacts = [
   'leader',
   'voting members',
   'failures tolerated',
+  lossLabel,
   'users send to',
   'passphrase',
 ]
@@ -29,8 +31,10 @@ export function checkText(
   isBrief = false,
 ): string {
   const lines: string[] = []
+  // A row without a label continues the one above it.
+  const labelAt = (k: number) => report.facts.slice(0, k + 1).findLast(([label]) => label !== '')?.[0] ?? ''
   const facts = report.facts
-    .filter(([label]) => !isBrief || mainFacts.includes(label))
+    .filter((_, k) => !isBrief || mainFacts.includes(labelAt(k)))
     .map(([label, value]) => [printable(label), printable(value)] as const)
   if (facts.length > 0) lines.push(...twoColumns(facts, width, '  ', palette.dim), '')
   const follow = report.findings.filter((one) => followsCause(one, report))

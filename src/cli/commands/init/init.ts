@@ -5,6 +5,7 @@ import { EvhaError, usage } from '../../../base/errors.ts'
 import { quote } from '../../../base/quote.ts'
 import { attachProcess } from '../../../operate/attach/process.ts'
 import { besideNode, initRunbook } from '../../../operate/init/init.ts'
+import type { AskDa } from '../../../operate/init/init-da.ts'
 import type { InitOptions } from '../../../operate/init/init-draft.ts'
 import type { ChooseUnit } from '../../../operate/init/init-source.ts'
 import { StartedOtherwise } from '../../../operate/init/init-source.ts'
@@ -23,6 +24,7 @@ import type { Act, Result } from '../../result.ts'
 import type { SharedOptions } from '../../shared-options.ts'
 import { attachAsked, consentTo, usualName } from '../attach.ts'
 import { inspectedHosts } from './again.ts'
+import { askDaNodes } from './da-nodes.ts'
 import { writeExample } from './example.ts'
 import { newFile, writeNew } from './file.ts'
 import { type Asking, initNew } from './new-chain.ts'
@@ -151,11 +153,16 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
     proxy ??= await askProxy(terminal, port)
     return proxy
   }
+  let ownDa: Awaited<ReturnType<AskDa>> | undefined
+  const askDaOnce: AskDa = async (members, present) => {
+    ownDa ??= await askDaNodes(terminal, members, present)
+    return ownDa
+  }
   const result = await inspectedHosts(
     wishes,
     file,
     terminal,
-    (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf, askOnce),
+    (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf, askOnce, askDaOnce),
     async ({ source, unit = usualName, ...keys }, why) => {
       const host = why instanceof StartedOtherwise ? why.host : source
       const asked = { ...keys, host, name: unit.replace(/\.service$/, '') }

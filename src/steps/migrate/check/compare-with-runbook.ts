@@ -86,6 +86,7 @@ async function inspectAll(
           user: source.spec.user ?? live.unitState.user,
           rttMaxMs,
           daPolls: da?.daPolls ?? [],
+          daPlaces: da?.daPlaces ?? [],
           ...(pace === null ? {} : { pace }),
           ...executionFact(nodeCommand(live.unit)),
         }

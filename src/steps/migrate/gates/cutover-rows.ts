@@ -1,6 +1,7 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
 import { windowRow } from '../../../base/names.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { lossRows } from '../../../check/host-loss.ts'
 import { kmsInWords } from '../../../cluster/member/trial/signing.ts'
 import type { PoolsFact } from '../../../evm/mesh/facts.ts'
 import { distancesInWords } from '../../../evm/warm-up/distances.ts'
@@ -18,7 +19,7 @@ import { shortHash } from './short-hash.ts'
 export async function cutoverRows(
   context: MigrationContext,
   head: Head,
-  { parts, pass, clients, delays }: Forecast,
+  { parts, pass, clients, delays, daPlaces }: Forecast,
   { notes, mesh }: { readonly notes: readonly string[]; readonly mesh: PoolsFact | undefined },
 ): Promise<GateEvidence['evidence']> {
   const { source, peers } = context
@@ -45,6 +46,7 @@ export async function cutoverRows(
     ...notes.map((one) => ['no route', one] as const),
     ...(await neighbourRows(context, source)),
     ...poolRows(mesh),
+    ...lossRows(context.runbook, daPlaces),
     [
       'until commit',
       'after any failure the single sequencer comes back by itself, also if this workstation is lost',

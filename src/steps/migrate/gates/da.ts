@@ -1,6 +1,7 @@
 import { blocked } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../../chain/da/access.ts'
+import { type DaPlace, daPlaceOf } from '../../../chain/da/places.ts'
 import { ownRoute } from '../../../chain/da/route.ts'
 import { isPolled, polledAddress } from '../../../evnode/config/da-polling.ts'
 import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
@@ -18,6 +19,7 @@ export interface DaAtGate {
   readonly answerMs: number
   /** Every member polls DA. */
   readonly pollsDa: boolean
+  readonly places: readonly DaPlace[]
 }
 
 /** Below this an answer is as quick as the network. */
@@ -50,6 +52,7 @@ export async function inspectDa(context: MigrationContext, roundMs: number): Pro
     height: Math.min(...all.flatMap(({ head }) => (head.kind === 'ok' ? head.value : []))),
     answerMs: ms < noticedMs ? 0 : ms,
     pollsDa: all.every(({ route }) => isPolled(route.daAddress)),
+    places: all.map(daPlaceOf),
   }
 }
 

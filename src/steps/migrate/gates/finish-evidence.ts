@@ -1,4 +1,6 @@
+import type { DaPlace } from '../../../chain/da/places.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
+import { lossRows } from '../../../check/host-loss.ts'
 import { inspectChain } from '../../../check/inspect/cluster.ts'
 import { paceOf } from '../../../check/inspect/standing.ts'
 import { judgeChain } from '../../../check/verdict.ts'
@@ -7,11 +9,13 @@ import { type NotSubmitted, whyNotSubmitted } from '../../../cluster/da-turns.ts
 import { isIn, probeMembers } from '../../../cluster/members.ts'
 import { leadsInWords } from '../../../cluster/who-leads.ts'
 import { wrongIn } from '../../../evm/client-state.ts'
+import { daTarget } from '../../../evnode/da.ts'
+import { configOn } from '../../../host/systemd/started-node.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { ClientStands, GateEvidence } from '../../../step/facts.ts'
 import type { Finding } from '../../../step/finding.ts'
-import { until } from '../../../step/run-command.ts'
-import { done, fact, readsOnly } from '../../../step/step.ts'
+import { orNull, until } from '../../../step/run-command.ts'
+import { done, fact, type Host, readsOnly } from '../../../step/step.ts'
 import { seenUsers } from '../../../traffic/users.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
@@ -85,12 +89,30 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
         ...clientRows(clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
         ...(isSound ? daRows(unsubmitted, soak.firstClusterHeight) : []),
+        ...(isSound ? lossRows(context.runbook, await daPlacesOf(context, members)) : []),
         ...findingRows(others),
         ...(others.some((one) => isFork(one) || one.id === 'not-checked') ? [] : [noForkRow(soak.daChecked)]),
         ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
       ],
     })
   },
+}
+
+/** By the members' present files. Whether DA is a local one is known since the check. */
+async function daPlacesOf(context: MigrationContext, members: readonly Host[]): Promise<DaPlace[]> {
+  const { daPlaces: first = [] } = fact(context, 'check')
+  const places = await Promise.all(
+    members.map((host) =>
+      orNull(context, async () => {
+        const place = {
+          member: host.spec.name,
+          host: daTarget((await configOn(context, host)).daAddress).host,
+        }
+        return { ...place, isLocal: first.some((one) => one.isLocal && one.host === place.host) }
+      }),
+    ),
+  )
+  return places.includes(null) ? [] : places.filter((one) => one !== null)
 }
 
 /** The gate may have waited for days since the soak. It judges by the rules of `check`. */

@@ -1,5 +1,6 @@
 import { blocked, type EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
+import type { DaPlace } from '../../../chain/da/places.ts'
 import { distances, replayLeft } from '../../../evm/warm-up/distances.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
 import { inspectResources } from '../../../host/inspect.ts'
@@ -23,6 +24,7 @@ export interface Forecast {
   readonly pass: LastPass
   readonly daHeight: number | null
   readonly daAnswerMs: number
+  readonly daPlaces: readonly DaPlace[]
   /** How far each execution client is behind; null on a chain without them. */
   readonly clients: Awaited<ReturnType<typeof distances>> | null
   /** What makes this window longer than usual, as rows of the gate. */
@@ -35,7 +37,12 @@ export async function forecastDowntime(
   measured: Partial<MigrationFacts['weighCutover']>,
 ): Promise<Forecast> {
   const roundMs = await measureRound(context)
-  const { height: daHeight, answerMs: daAnswerMs, pollsDa } = await inspectDa(context, roundMs)
+  const {
+    height: daHeight,
+    answerMs: daAnswerMs,
+    pollsDa,
+    places: daPlaces,
+  } = await inspectDa(context, roundMs)
   const pass = measured.pass ?? lastPassOf(context)
   const { opening } = measured
   const opened = opening === undefined ? {} : { opening }
@@ -56,7 +63,7 @@ export async function forecastDowntime(
     ...(daAnswerMs === 0 ? [] : [['slow DA', slowDaInWords(daAnswerMs, pollsDa)] as const]),
     ...(cold.length === 0 ? [] : [['just started', coldInWords(cold)] as const]),
   ]
-  return { parts, pass, daHeight, daAnswerMs, clients, delays }
+  return { parts, pass, daHeight, daAnswerMs, daPlaces, clients, delays }
 }
 
 /** The chain still runs, so a host gets half a minute to finish what keeps it busy. */

@@ -1,0 +1,99 @@
+// What the loss of each host would cost: blocks, finality, and the address to which users send. Pure.
+import { type DaPlace, isOnHost, localDaInWords } from '../chain/da/places.ts'
+import { isLoopback } from '../evnode/config/listeners.ts'
+import type { LoadedRunbook } from '../runbook/load.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
+
+export const lossLabel = 'if a host is lost'
+
+export type Cluster = Pick<LoadedRunbook, 'chain' | 'nodes' | 'source' | 'quorum' | 'traffic'>
+
+interface Loss {
+  readonly host: string
+  readonly blocks: 'continue' | 'STOP'
+  /** `MAY STOP`: it depends on who leads, and no guard hands over beside a bare majority. */
+  readonly finality: 'continues' | 'MAY STOP' | 'STOPS'
+  readonly users: 'works' | 'its proxy FAILS' | 'FAILS'
+}
+
+/** A host that the runbook does not know goes by its address. */
+function daHostOf(place: DaPlace, known: readonly NodeSpec[]): string {
+  if (isLoopback(place.host)) return place.member
+  return known.find((spec) => isOnHost(place, spec))?.name ?? `DA on ${place.host}`
+}
+
+/** `voting` has the DA node of each member that votes, or that will. */
+function lossesOf({ nodes, source, quorum, traffic }: Cluster, voting: readonly DaPlace[]): Loss[] {
+  const daHosts = voting.map((place) => daHostOf(place, [...nodes, ...traffic.hosts]))
+  // Without a proxy, users go on sending to the host that they know.
+  const doors = traffic.route?.proxies ?? [source.name]
+  return [...new Set([...voting.map(({ member }) => member), ...daHosts, ...doors])].map((host) => {
+    const left = daHosts.filter((_, k) => voting[k]?.member !== host)
+    const able = left.filter((one) => one !== host).length
+    const hasQuorum = left.length >= quorum
+    const isSure = able === left.length || left.length > quorum
+    return {
+      host,
+      blocks: hasQuorum ? 'continue' : 'STOP',
+      finality: !hasQuorum || able === 0 ? 'STOPS' : isSure ? 'continues' : 'MAY STOP',
+      users: !doors.includes(host) ? 'works' : doors.length > 1 ? 'its proxy FAILS' : 'FAILS',
+    }
+  })
+}
+
+/** Hosts with the same loss share a line. */
+function tableOf(losses: readonly Loss[]): string[] {
+  const groups = new Map<string, Loss[]>()
+  for (const one of losses) {
+    const key = `${one.blocks} ${one.finality} ${one.users}`
+    groups.set(key, [...(groups.get(key) ?? []), one])
+  }
+  const all = [...groups.values()].sort((a, b) => a.length - b.length)
+  const rows = all.flatMap((group, k) => {
+    const isRest = k === all.length - 1 && group.length > 1
+    const names = isRest ? [k === 0 ? 'any' : 'any other'] : group.map(({ host }) => host)
+    return names.map((name) => [name, group[0]?.blocks, group[0]?.finality, group[0]?.users].map(String))
+  })
+  const table = [['host', 'blocks', 'finality', "users' address"], ...rows]
+  const widthOf = (column: number) => Math.max(...table.map((row) => row[column]?.length ?? 0))
+  return table.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widthOf(column)))
+      .join('  ')
+      .trimEnd(),
+  )
+}
+
+function nextSteps({ traffic, source }: Cluster, voting: readonly DaPlace[], losses: readonly Loss[]) {
+  const has = (isWeak: (one: Loss) => boolean, step: string) => (losses.some(isWeak) ? [step] : [])
+  const isLocal = voting.some((one) => one.isLocal)
+  return [
+    ...has(({ blocks }) => blocks === 'STOP', 'for blocks: bring the missing members back'),
+    ...has(
+      ({ blocks, finality }) => blocks === 'continue' && finality !== 'continues',
+      isLocal
+        ? `for finality: use a real DA network, with a DA node for each member. ${localDaInWords}`
+        : 'for finality: give each member its own DA node, under `da` of its entry in the runbook',
+    ),
+    ...has(
+      ({ users }) => users === 'FAILS',
+      traffic.route === null
+        ? `for users: evha assumes that they send to ${source.name}. Name two or more proxies under \`traffic\` in the runbook`
+        : 'for users: add a second proxy under `traffic` in the runbook, and put one address in front of both',
+    ),
+    ...has(
+      ({ users }) => users === 'its proxy FAILS',
+      'for users: put one address in front of the proxies, unless they have one (docs/users.md)',
+    ),
+  ]
+}
+
+/** The table, and the next step for each weak place. */
+export function lossRows(cluster: Cluster, voting: readonly DaPlace[]): (readonly [string, string])[] {
+  if (voting.length < cluster.quorum) return []
+  const losses = lossesOf(cluster, voting)
+  return [...tableOf(losses), ...nextSteps(cluster, voting, losses)].map((line, k) => [
+    k === 0 ? lossLabel : '',
+    line,
+  ])
+}
