@@ -12,6 +12,7 @@ import { withLogs } from '../site/keep-logs.ts'
 import { migrates } from '../site/operator.ts'
 import { builtEvha } from './built-evha.ts'
 import { intake } from './faults-old.ts'
+import { emptyAccounts, rebootLeaders } from './finality-access.ts'
 import { strikeLeaders } from './finality-faults.ts'
 import { killBesideLateDa } from './finality-late.ts'
 import { changeLeaders, thereAndBackAndThere } from './finality-planned.ts'
@@ -25,6 +26,8 @@ const { values } = parseArgs({
     faults: { type: 'string' },
     late: { type: 'string' },
     planned: { type: 'string' },
+    reboots: { type: 'string' },
+    accounts: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
     frozen: { type: 'boolean', default: false },
     stuck: { type: 'boolean', default: false },
@@ -35,12 +38,13 @@ const { values } = parseArgs({
     on: { type: 'string' },
   },
 })
-for (const name of ['faults', 'late', 'planned', 'seed'] as const)
+for (const name of ['faults', 'late', 'planned', 'reboots', 'seed'] as const)
   if (!/^\d+$/.test(values[name] ?? '0')) throw new Error(`--${name} is a whole number`)
-const { late, planned, restore, stuck, on: keptDir } = values
-const faults = values.faults ?? ((planned ?? late) === undefined && !restore && !stuck ? '40' : undefined)
+const { late, planned, reboots, accounts, restore, stuck, on: keptDir } = values
+const hasPart = (planned ?? late ?? reboots) !== undefined || accounts || restore || stuck
+const faults = values.faults ?? (hasPart ? undefined : '40')
 const random = new Random(Number(values.seed))
-const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, readLateMs: 0, frozenAt: 0 }
+const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, readLateMs: 0, frozenAt: 0, emptyFor: [] }
 const wishFor = (main: string): Wish => ({ intake, slowDa, evhaMs: 900_000, main })
 
 /** Hosts that were kept have had all but the `work`. */
@@ -86,6 +90,9 @@ try {
     await part(main, { beforeUsers, work: (scene) => killBesideLateDa(scene, Number(late), random) })
   if (planned !== undefined)
     await part(main, { setUp: thereAndBackAndThere, work: (scene) => changeLeaders(scene, Number(planned)) })
+  if (reboots !== undefined)
+    await part(main, { beforeUsers, work: (scene) => rebootLeaders(scene, Number(reboots)) })
+  if (accounts) await part(main, { beforeUsers, work: emptyAccounts })
   if (restore)
     await part(main, { beforeUsers, work: (scene) => restoreBesideLaggingDa(scene, values.frozen) })
   if (stuck) {

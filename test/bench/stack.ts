@@ -8,7 +8,7 @@ import { addressOf, type Hosts, hostsOf, realEvm, startHosts, type Wish } from '
 import { keepLogs, withLogs } from '../site/keep-logs.ts'
 import { Witness } from '../site/witness.ts'
 import { builtEvha } from './built-evha.ts'
-import { besideSequencer as da } from './stack/da.ts'
+import { besideSequencer, onNetwork } from './stack/da.ts'
 import { makeImages, openContainer, startChain } from './stack/projects.ts'
 import { byRunbook, Miss, type Outcome, proxyHost, type Scene, tell } from './stack/scene.ts'
 import { initAndCheck, type StageName, stages, wholeLife } from './stack/stages.ts'
@@ -21,6 +21,7 @@ const { values, positionals } = parseArgs({
     'block-ms': { type: 'string', default: '500' },
     'client-flags': { type: 'string', default: '' },
     'no-full-node': { type: 'boolean', default: false },
+    'da-nodes': { type: 'boolean', default: false },
     evha: { type: 'string' },
     keep: { type: 'boolean', default: false },
     on: { type: 'string' },
@@ -32,6 +33,9 @@ const isStage = (word: string): word is StageName => Object.hasOwn(stages, word)
 if (!positionals.every(isStage)) throw new Error(`the stages are: ${Object.keys(stages).join(' ')}`)
 if (!realEvm || !process.env['EVHA_EL_BIN'] || !process.env['EVHA_DA_BIN'])
   throw new Error('name the real evm in EVHA_NODE_BIN, ev-reth in EVHA_EL_BIN, and local-da in EVHA_DA_BIN')
+if (!values['da-nodes'] && positionals.some((name) => name.startsWith('lose-')))
+  throw new Error('a stage that loses a host needs --da-nodes')
+const da = values['da-nodes'] ? onNetwork : besideSequencer
 const blockMs = Number(values['block-ms'])
 /** Transfers come at an even pace, and a busy machine makes a few blocks miss them. */
 const emptyShareMax = 0.05
@@ -45,7 +49,11 @@ async function found(hosts: Hosts): Promise<void> {
 /** Runs a stage under transfers, prints its line, and throws at a miss. */
 async function judge(name: StageName, scene: Scene, witness: Witness): Promise<void> {
   const { hosts } = scene
-  const client = () => openContainer(hosts, 'node-1', 'sequencer-client', 8545)
+  // The forwarder of another member stands in for the client of a lost node-1.
+  const client = async () =>
+    hosts.names.includes('node-1')
+      ? openContainer(hosts, 'node-1', 'sequencer-client', 8545)
+      : connectOn(hosts.dir, proxyHost, addressOf('node-2'), 9545)
   const [beganMs, first] = [Date.now(), await clientHead(await client())]
   const wallets = new Wallets(connectOn(hosts.dir, proxyHost, addressOf(proxyHost), 8545), blockMs / 2)
   const { misses: own = [], ...figures }: Outcome = await stages[name](scene)
@@ -71,7 +79,7 @@ try {
   const [all, down] = values.on === undefined ? await startHosts(5, wish) : [hostsOf(5, values.on, wish)]
   tell('hosts', { dir: all.dir, stateDir: all.stateDir })
   try {
-    if (values.on === undefined) await initAndCheck(all)
+    if (values.on === undefined) await initAndCheck(all, da)
     const hosts = byRunbook(all, await da.open(all))
     const witness = new Witness(hosts)
     for (const name of positionals.length > 0 ? positionals : wholeLife)

@@ -19,6 +19,8 @@ export interface Manner {
   /** Further HTTP requests of a second, of all senders together, get 429; 0 for no limit. */
   readonly perSecondMax: number
   readonly hasWebSockets: boolean
+  /** The addresses of the senders whose account is empty. */
+  readonly emptyFor: readonly string[]
 }
 
 export interface Submission {
@@ -46,6 +48,7 @@ export class SlowCalls {
     isNetworkFrozen: false,
     perSecondMax: 0,
     hasWebSockets: false,
+    emptyFor: [],
   }
   readonly inFlight = new Set<Submission>()
   readonly landed: Landed[] = []
@@ -61,6 +64,13 @@ export class SlowCalls {
     const call = objectOr(text) ?? {}
     const { method, params, id } = call
     const first: unknown = Array.isArray(params) ? params[0] : undefined
+    const answerWith = (part: Readonly<Record<string, Json>>) =>
+      `${JSON.stringify({ id, jsonrpc: '2.0', ...part })}\n`
+    if (this.manner.emptyFor.includes(from)) {
+      if (method === 'state.Balance') return answerWith({ result: { denom: 'utia', amount: '0' } })
+      if (method === 'blob.Submit' && Array.isArray(first) && first.length > 0)
+        return answerWith({ error: { code: 1, message: 'spendable balance 0utia: insufficient funds' } })
+    }
     if (method === 'blob.Submit' && Array.isArray(first)) return this.#submit(text, first, from)
     const { frozenAt, isNetworkFrozen } =
       this.manner.readLateMs > 0 ? { frozenAt: await this.#lateHead(), isNetworkFrozen: true } : this.manner
@@ -73,7 +83,7 @@ export class SlowCalls {
       ? 'given height is from the future: networkHeight'
       : 'syncing in progress: localHeadHeight'
     const error: Json = { code: 1, message: `header: ${why}: ${frozenAt}, requestedHeight: ${first}` }
-    return `${JSON.stringify({ id, jsonrpc: '2.0', error })}\n`
+    return answerWith({ error })
   }
 
   async #lateHead(): Promise<number> {

@@ -2,6 +2,7 @@
 
 import { build } from 'esbuild'
 import { exchange, type Open } from '../../src/evnode/rpc/exchange.ts'
+import { noteMoment } from '../site/faults.ts'
 import { did, type Site } from '../site/site.ts'
 import { connectOn } from './connect.ts'
 import type { Hosts } from './hosts.ts'
@@ -39,8 +40,19 @@ export interface SlowDa {
   landed(): Promise<Landed[]>
 }
 
-export const slowDaOf = ({ dir }: Pick<Hosts, 'dir'>): SlowDa =>
-  slowDaAt(connectOn(dir, 'da', '127.0.0.1', 7980))
+export function slowDaOf({ dir }: Pick<Hosts, 'dir'>): SlowDa {
+  const da = slowDaAt(connectOn(dir, 'da', '127.0.0.1', 7980))
+  let emptyFor = ''
+  return {
+    ...da,
+    set: (manner) => {
+      const wanted = manner.emptyFor?.join(' ') ?? emptyFor
+      if (wanted !== emptyFor) noteMoment(dir, `empty accounts: ${wanted}`)
+      emptyFor = wanted
+      return da.set(manner)
+    },
+  }
+}
 
 export function slowDaAt(open: Open): SlowDa {
   async function ask<T>(what: string, body = {}): Promise<T> {

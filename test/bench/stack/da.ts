@@ -1,14 +1,16 @@
 // Where the stack's DA runs. The rest of the bench knows only `DaPlace`.
 
 import type { Open } from '../../../src/evnode/rpc/exchange.ts'
-import type { Hosts } from '../../hosts/hosts.ts'
+import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { type SlowDa, slowDaAt, slowDaProgram } from '../../hosts/slow-da.ts'
 import { did } from '../../site/site.ts'
-import { openContainer, startProject, textOf } from './projects.ts'
+import { makeImages, openContainer, startProject, textOf } from './projects.ts'
 
 export interface DaPlace {
   /** Starts DA, and returns its address for the sequencer. */
   start(hosts: Hosts): Promise<string>
+  /** The DA node of each member, for the runbook; absent when all use the sequencer's. */
+  readonly ownNodes?: readonly string[]
   /** For the bench's own reading. */
   open(hosts: Hosts): Promise<Open>
   /** Puts the slow DA in front. DA keeps its address and its blobs, and open connections break. */
@@ -28,18 +30,54 @@ $inside curl -sf -m 10 --noproxy '*' --retry 30 --retry-delay 1 --retry-connrefu
 $inside iptables -t nat -A PREROUTING -p tcp --dport ${port} -j REDIRECT --to-ports ${slowPort}
 $inside iptables -A INPUT ! -i lo -p tcp --dport ${port} -j REJECT --reject-with tcp-reset`
 
+const runningOn = (host: string): Omit<DaPlace, 'start' | 'ownNodes'> => ({
+  open: (hosts) => openContainer(hosts, host, 'local-da', port),
+  slowDown: async (hosts) => {
+    await did(hosts, host, putInFront, await slowDaProgram(port, slowPort))
+  },
+  slow: async (hosts) => {
+    const { code } = await hosts.on(host, 'systemctl is-active slow-da')
+    return code === 0 ? slowDaAt(await openContainer(hosts, host, 'local-da', slowPort)) : undefined
+  },
+})
+
 /** The local DA as a project on the sequencer's host. It publishes no port. */
 export const besideSequencer: DaPlace = {
+  ...runningOn('node-1'),
   start: async (hosts) => {
     await startProject(hosts, 'node-1', 'da', { 'docker-compose.yml': textOf('files/da.yml') })
     return `http://local-da:${port}`
   },
-  open: (hosts) => openContainer(hosts, 'node-1', 'local-da', port),
-  slowDown: async (hosts) => {
-    await did(hosts, 'node-1', putInFront, await slowDaProgram(port, slowPort))
+}
+
+export const daNodeOn = (host: string): string => `http://${addressOf(host)}:${port}`
+
+/** A DA node of the network is a relay, which has no data of its own and is lost with its host. */
+export async function startDaNode(hosts: Hosts, host: string): Promise<void> {
+  await did(
+    hosts,
+    host,
+    `cd /etc/systemd/system
+printf '[Socket]\\nListenStream=0.0.0.0:${port}\\n[Install]\\nWantedBy=sockets.target\\n' > da-node.socket
+printf '[Service]\\nExecStart=/lib/systemd/systemd-socket-proxyd ${addressOf('da')}:${port}\\n' > da-node.service
+systemctl daemon-reload && systemctl enable -q --now da-node.socket && sync -f .`,
+  )
+}
+
+const members = ['node-1', 'node-2', 'node-3']
+
+/** The local DA is the network, on a host that never fails. Each member's host has a DA node of it. */
+export const onNetwork: DaPlace = {
+  ...runningOn('da'),
+  start: async (hosts) => {
+    await makeImages(hosts, 'da')
+    await startProject(hosts, 'da', 'da', {
+      'docker-compose.yml': textOf('files/da.yml'),
+      'docker-compose.override.yml': `services: { local-da: { ports: ['${port}:${port}'] } }`,
+    })
+    for (const host of members) await startDaNode(hosts, host)
+    await did(hosts, 'node-1', 'docker network create chain')
+    return daNodeOn('node-1')
   },
-  slow: async (hosts) => {
-    const { code } = await hosts.on('node-1', 'systemctl is-active slow-da')
-    return code === 0 ? slowDaAt(await openContainer(hosts, 'node-1', 'local-da', slowPort)) : undefined
-  },
+  ownNodes: members.map(daNodeOn),
 }

@@ -8,7 +8,9 @@ import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { includesHead, leaderOf } from '../../site/blocks.ts'
 import { toFinishGate, toTheEnd } from '../../site/operator.ts'
 import { did, invocationOn } from '../../site/site.ts'
+import type { DaPlace } from './da.ts'
 import { goodDay } from './good-day.ts'
+import { loseEachHost, loseOnlyDaNode } from './lost-host.ts'
 import { loginOf, Miss, newHost, type Outcome, proxyHost, type Scene, spareHost, types } from './scene.ts'
 
 const logins = {
@@ -18,14 +20,15 @@ const logins = {
   'root@192.0.2.20': loginOf(spareHost),
 }
 
-/** The runbook stays as `init` writes it. `check --fix` installs the proxy. */
-export async function initAndCheck(hosts: Hosts): Promise<void> {
+/** The runbook stays as `init` writes it, but for the members' own DA nodes. `check --fix` installs the proxy. */
+export async function initAndCheck(hosts: Hosts, { ownNodes = [] }: DaPlace): Promise<void> {
   const init = recipe(
     'evha init --source root@192.0.2.11 --peer root@192.0.2.12 --peer root@192.0.2.13 --out my-chain.yaml',
     logins,
   )
   const keys = ['--identity', `${hosts.dir}/operator_key`, '--known-hosts', `${hosts.dir}/known_hosts`]
   await types(hosts, [0], [...init, ...keys, '--proxy', loginOf(proxyHost), '--yes'])
+  for (const [k, address] of ownNodes.entries()) await writes({ [`nodes.${k}.da`]: { address } })(hosts, '')
   await types(hosts, [0, 3], recipe('evha check my-chain.yaml'))
   await types(hosts, [0], recipe('evha check RUNBOOK --fix --yes'))
 }
@@ -125,6 +128,8 @@ export const stages = {
   drill,
   repair,
   replace,
+  'lose-each': loseEachHost,
+  'lose-da-node': loseOnlyDaNode,
 } satisfies Readonly<Record<string, (scene: Scene) => Promise<Outcome>>>
 
 export type StageName = keyof typeof stages

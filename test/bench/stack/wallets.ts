@@ -50,6 +50,9 @@ async function ask<T>(open: Open, method: string, ...params: unknown[]): Promise
 
 export const clientHead = async (open: Open): Promise<number> => Number(await ask(open, 'eth_blockNumber'))
 
+export const finalizedAt = async (open: Open): Promise<number> =>
+  Number((await ask<{ number: string }>(open, 'eth_getBlockByNumber', 'finalized', false)).number)
+
 export class Wallets {
   readonly #open: Open
   readonly #idle = accounts.map((wallet) => ({ wallet, nonce: undefined as number | undefined }))
