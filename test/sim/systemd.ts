@@ -50,6 +50,8 @@ export class Service {
 /** The part of systemd that evha uses: units, drop-ins, asserts, restarts, transient units. */
 export class Systemd {
   readonly services = new Map<string, Service>()
+  /** A fault: the kernel gives no unit a network of its own. */
+  lacksNamespaces = false
   readonly #host: SimHost
   #invocations = 0
 
@@ -114,6 +116,8 @@ export class Systemd {
       ({ path, optional }) => !optional && !this.#host.files.exists(path),
     )
     if (lacking !== undefined) return `Failed to load environment files: ${lacking.path}`
+    if (this.lacksNamespaces && service.setting('PrivateNetwork') === 'yes')
+      return 'Failed to set up network namespacing: Operation not permitted'
     const { program, guard } = guardFiles(this.#host.spec)
     const runs = (key: string, words: string) =>
       unitList(unit, 'Service', key).some((line) => line.endsWith(words))

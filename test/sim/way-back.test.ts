@@ -117,3 +117,22 @@ test.each(broken)('%s is seen before anything is stopped, and named', async (_wh
   expect(text).toMatch(words)
   expect(text.indexOf('evha: rollback.stop')).toBeGreaterThan(refused)
 })
+
+test('a trial start that fails for lack of its private network does not close the way back', async () => {
+  const { story, broken } = await simulate({
+    seed: 1,
+    nodes: 3,
+    goal: 'roll back',
+    quiet: true,
+    prepare: (sim) => {
+      sim.meets = () => {
+        if (sim.lastState === 'gate.finish')
+          for (const { systemd } of sim.hosts) systemd.lacksNamespaces = true
+      }
+    },
+  })
+  const text = story.join('\n')
+  expect(broken, text).toEqual([])
+  expect(text).not.toContain('exit 3')
+  expect(text).toContain('evha: rollback.stop')
+})

@@ -106,6 +106,10 @@ export function aloneUnit(unit: Unit, input: TrialInput): string {
   ])
 }
 
+/** Whether systemd's reason for a failed start names the private network, which only a trial needs. */
+export const lacksPrivateNetwork = (why: string): boolean =>
+  /ip link set lo up|network namespac|status[= ]225\b/.test(why)
+
 /** The lines of `unit` that `isKept` chooses and a trial may have, then `own`. */
 export function trialUnitText(
   unit: Unit,

@@ -9,6 +9,7 @@ import {
 import { tryBeside } from '../../../cluster/member/trial/smoke.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { refusesRaft } from '../../../evnode/log/errors.ts'
+import { lacksPrivateNetwork } from '../../../evnode/unit/trial.ts'
 import { hasAddress } from '../../../host/addresses.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
 import { containerFiles } from '../../../host/container/launcher.ts'
@@ -103,7 +104,12 @@ export async function proveStarts(
       await trial(host, node)
     })
   const beside = (host: Host, node: FutureNode) =>
-    tryNode(context, host, node, found.get(host)?.changes ?? [], untried)
+    tryNode(context, host, node, found.get(host)?.changes ?? [], untried).catch((thrown: unknown) => {
+      rethrowUnless(thrown)
+      // That failure says nothing about the node, so it must not close a way back.
+      if (leaves === undefined || !lacksPrivateNetwork(thrown.message)) throw thrown
+      untried.add(`${host.spec.name}: the host cannot make the private network of a trial start`)
+    })
 
   // The present files come first, so that a broken edit reaches no other host.
   const old = await tryAll(

@@ -66,10 +66,16 @@ export async function startTrial(
   const start = changes(
     `try ${spec.unit} as ${unit}`,
     script(
-      `if systemctl show "$1" --property=NeedDaemonReload | grep -q yes; then systemctl daemon-reload; fi
+      // The first release ran its trial under the same name without a file, and its lab keeps that unit loaded.
+      `case $(systemctl show "$1" --property=NeedDaemonReload,FragmentPath) in
+  *Reload=yes*) systemctl daemon-reload ;;
+  *"=$2"*) ;;
+  *) systemctl daemon-reload ;;
+esac
 systemctl start "$1"
 if systemctl show "$1" --property=ConditionResult | grep -q no; then echo 'a condition of the unit is not met' >&2; exit 1; fi`,
       unit,
+      pathOf(spec, which),
     ),
     { timeoutMs: startTimeoutMs },
   )
