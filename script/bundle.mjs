@@ -20,8 +20,9 @@ const entryPoints = [
 ].map((name) => ({ in: `${name}.ts`, out: name.replace(/^src\//, '') }))
 
 rmSync('dist', { recursive: true, force: true })
-await build({
+const { metafile } = await build({
   entryPoints,
+  metafile: true,
   outdir: 'dist',
   bundle: true,
   splitting: true,
@@ -38,6 +39,21 @@ await build({
   },
   logLevel: 'warning',
 })
+
+/** The licence of a package in the bundle. Most licences ask that their text goes with each copy. */
+function noticeOf(dir) {
+  const { name, version } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'))
+  const files = readdirSync(dir).filter((file) => /^(licen[sc]e|notice|copying)/i.test(file))
+  if (files.length === 0) throw new Error(`${name} has no licence file, so evha cannot bundle it`)
+  return [
+    `===== ${name} ${version} =====`,
+    ...files.map((file) => readFileSync(join(dir, file), 'utf8')),
+  ].join('\n\n')
+}
+const bundled = Object.keys(metafile.inputs).flatMap(
+  (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
+)
+writeFileSync(join('dist', 'THIRD-PARTY-NOTICES.txt'), [...new Set(bundled)].sort().map(noticeOf).join('\n'))
 
 // src/base/shell-files.ts finds them by name.
 for (const path of readdirSync('src', { recursive: true }).filter((one) => /\.(sh|zsh|fish|lua)$/.test(one)))
