@@ -1,17 +1,36 @@
+import { accessSync, readdirSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 import { durations, LongestFirst } from './test/longest-first.ts'
 
 /** These replace a module, so they cannot share the loaded modules with other files. */
 const mocking = ['test/run/start-unproved.test.ts', 'test/sim/another-procedure.test.ts']
 
-/** `script/test` answers in three minutes. It leaves the simulation, the real sshd and each slow file to `script/test all`. */
+/** What stands between a chain and a second signature. Every pull request runs these, however long they take. */
+const safety = [
+  'test/evnode/guard/decide.test.ts',
+  'test/host/dead-man/script.test.ts',
+  'test/host/fence/member-fence.test.ts',
+  'test/journal/crash.test.ts',
+  'test/journal/crash-point.test.ts',
+  'test/machine/proof/cluster-guard.test.ts',
+  'test/remote/ssh-host-keys.test.ts',
+  'test/sim/days/gates.test.ts',
+  'test/sim/days/harms.test.ts',
+  'test/sim/power-cut.test.ts',
+  'test/step/contract.test.ts',
+  'test/steps/migrate/rollback/dead-man-switch.test.ts',
+]
+for (const file of safety) accessSync(file)
+
+/** `script/test` answers in four minutes. Beside the safety tests it runs each quick file. */
 const quickSecondsMax = 2
 const isQuick = process.env['EVHA_TEST_TIER'] === 'default'
 const notAtFirst = isQuick
   ? [
-      'test/{sim,lab,openssh}/**',
+      'test/{lab,openssh}/**',
+      ...readdirSync('test/sim', { recursive: true }).map((file) => `test/sim/${file}`),
       ...[...durations].flatMap(([file, seconds]) => (seconds > quickSecondsMax ? [file] : [])),
-    ]
+    ].filter((file) => /(\.test\.ts|\*)$/.test(file) && !safety.includes(file))
   : []
 
 const everyProject = {

@@ -59,15 +59,17 @@ function failedOf({ files, tests, status }) {
     : failed
 }
 
-/** A run of everything is green only if every journey has run. After a failure a journey skips its later stages by design. */
-function skippedJourneys({ tests }, failed) {
+/** These depend on the kernel or on the file system of TMPDIR, so no package makes them run. */
+const maySkip = ['test/evnode/guard/access.test.ts', 'test/host/copy/other-files.test.ts']
+
+/** A run of everything is green only if every test has run. After a failure a journey skips its later stages by design. */
+function unexpectedSkips({ tests }, failed) {
   if (process.env.EVHA_TEST_TIER !== 'all') return []
-  const skipping = tests.filter((one) => isSkipped(one) && one.file.startsWith('test/journeys/'))
   const why =
-    'This machine cannot run the journey: docs/dev/tests.md lists what it needs. `script/test` needs no root.'
-  return [...new Set(skipping.map(({ file }) => file))]
-    .filter((file) => !failed.some((one) => one.file === file))
-    .map((file) => ({ file, fullName: 'the journey was skipped', failureMessages: [why] }))
+    'This machine cannot run them: docs/dev/tests.md lists what they need. `script/test no-root` needs no root.'
+  return [...new Set(tests.filter(isSkipped).map(({ file }) => file))]
+    .filter((file) => !maySkip.includes(file) && !failed.some((one) => one.file === file))
+    .map((file) => ({ file, fullName: 'tests were skipped', failureMessages: [why] }))
 }
 
 const isSkipped = ({ status }) => status !== 'passed' && status !== 'failed'
@@ -78,7 +80,7 @@ const ran = run(process.argv.slice(2))
 rmSync(dir, { recursive: true, force: true })
 const { files, tests } = ran
 const failed = failedOf(ran)
-failed.push(...skippedJourneys(ran, failed))
+failed.push(...unexpectedSkips(ran, failed))
 
 const durations = files
   .map(({ name, startTime, endTime }) => [name, Math.round((endTime - startTime) / 1_000)])

@@ -37,14 +37,14 @@ test('bad', () => { appendFileSync('runs', 'x'); expect.unreachable() })`)
   )
 })
 
-test('a skipped journey fails a run of all tests and no other run, and a skipped unit test fails none', () => {
+test('a skipped test or journey fails a run of all tests, and no other run', () => {
   const skips =
     "test('good', () => {}); describe.skip('unable', () => { test('a', () => {}); test('b', () => {}) })"
   const runAs = (tier: string) =>
     runOn(skips, { EVHA_TEST_TIER: tier }, { 'test/journeys/day.test.js': skips })
   const all = runAs('all')
   expect(all.closing).toMatch(
-    /\n\nfailed: test\/journeys\/day.test.js: the journey was skipped\n2 passed, 1 failed, 4 skipped\n$/,
+    /\n\n(failed: (a|test\/journeys\/day).test.js: tests were skipped\n){2}2 passed, 2 failed, 4 skipped\n$/,
   )
   expect([all.status, runAs('default').status]).toEqual([1, 0])
 })

@@ -38,9 +38,9 @@ test('a restarted machine has no earlier process; another machine or container c
   expect(livenessOf({ ...self, pidNamespace: 'pid:[2]' }, self)).toBe('elsewhere')
 })
 
-test('a machine that was renamed while it runs still recognises its processes', () => {
+test('a machine that was renamed while it runs still recognises its processes', ({ skip }) => {
   const self = ownIdentity()
-  if (self.bootId === undefined) return
+  if (self.bootId === undefined) skip()
   expect(livenessOf({ ...self, host: 'former-name' }, self)).toBe('alive')
 })
 

@@ -42,7 +42,7 @@ day(
   {
     without: ["the fence of the sequencer's unit"],
     holds: ['the watch for a height signed twice'],
-    breaks: /./,
+    breaks: /^(height \d+ is signed twice|two write at once)/,
   },
   async (today) => {
     const { outcome, failure, forks } = await today.run(6, migrate, { startQuorum: startsOldUnit(today) })

@@ -146,14 +146,18 @@ day('with both peers off, check prints no round trip that it has not measured', 
   expect((await today.check(3)).facts).toContainEqual(['largest round trip', 'not measured'])
 })
 
-day('a clone that runs as a sequencer too blocks the migration', { breaks: /./ }, async (today) => {
-  today.host('node-2').files.copyFrom(today.host('node-1').files)
-  await today.does('node-2', `systemctl daemon-reload; systemctl start ${unit}`)
-  const { blockers } = await today.check(3)
-  expect(blockers.filter(({ host }) => host === 'node-2')).toMatchObject([
-    { id: 'second-sequencer' },
-    { id: 'node-key-shared' },
-  ])
-  expect((await today.ends(3, `migrate RUNBOOK ${toTheEnd}`)).said).toContain('it runs as a sequencer too')
-  expect([today.isUp('node-1'), today.isUp('node-2')]).toEqual([true, true])
-})
+day(
+  'a clone that runs as a sequencer too blocks the migration',
+  { breaks: /^(height \d+ is signed twice|two write at once)/ },
+  async (today) => {
+    today.host('node-2').files.copyFrom(today.host('node-1').files)
+    await today.does('node-2', `systemctl daemon-reload; systemctl start ${unit}`)
+    const { blockers } = await today.check(3)
+    expect(blockers.filter(({ host }) => host === 'node-2')).toMatchObject([
+      { id: 'second-sequencer' },
+      { id: 'node-key-shared' },
+    ])
+    expect((await today.ends(3, `migrate RUNBOOK ${toTheEnd}`)).said).toContain('it runs as a sequencer too')
+    expect([today.isUp('node-1'), today.isUp('node-2')]).toEqual([true, true])
+  },
+)
