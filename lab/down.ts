@@ -25,7 +25,7 @@ export async function clearRemains(stateDir: string): Promise<void> {
     for (const pid of left) kill(pid)
     await new Promise((wake) => setTimeout(wake, 100))
   }
-  rmSync(files.dir, { recursive: true, force: true })
+  for (const dir of [files.dir, files.ofHosts]) rmSync(dir, { recursive: true, force: true })
   rmSync(files.socket, { force: true })
   rmSync(pipeOf(files.socket), { force: true })
 }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { plainPath } from '../src/runbook/words.ts'
 
 /** One host of a lab: a directory that represents a machine's root, and its own address. */
 export interface LabHost {
@@ -61,9 +62,16 @@ export interface LabInfo {
   readonly standIn: boolean
 }
 
+const temporaryBytesMax = 60
+const isPlain = (path: string) => plainPath.test(path)
+
 /** The lab's own files, beside the host directories. */
 export const labFiles = (stateDir: string) => {
   const dir = join(stateDir, 'lab')
+  // A unix socket's path has at most 107 bytes, and state directories can be long.
+  const temporary = isPlain(tmpdir()) && tmpdir().length <= temporaryBytesMax ? tmpdir() : '/tmp'
+  const short = join(temporary, `evha-lab-${createHash('sha256').update(dir).digest('hex').slice(0, 12)}`)
+  const ofHosts = isPlain(dir) ? dir : short
   return {
     dir,
     info: join(dir, 'lab.json'),
@@ -74,10 +82,11 @@ export const labFiles = (stateDir: string) => {
     daToken: join(dir, 'da.token'),
     ssh: join(dir, 'ssh'),
     runbook: join(dir, 'runbook.yaml'),
-    root: join(dir, 'hosts'),
-    proxy: join(dir, 'proxy'),
-    // A unix socket's path has at most 107 bytes, and state directories can be long.
-    socket: join(tmpdir(), `evha-lab-${createHash('sha256').update(dir).digest('hex').slice(0, 12)}.sock`),
+    /** The parent of `root` and `proxy`: `dir`, unless a runbook cannot name that as a path on a host. */
+    ofHosts,
+    root: join(ofHosts, 'hosts'),
+    proxy: join(ofHosts, 'proxy'),
+    socket: `${short}.sock`,
   }
 }
 

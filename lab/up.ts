@@ -48,7 +48,7 @@ export async function labUp(wanted: LabOptions): Promise<LabInfo> {
   if (running !== undefined) return sameLab(running, { nodes, fast, evm, rttMs, bare })
   const files = labFiles(stateDir)
   await clearRemains(stateDir)
-  mkdirSync(files.root, { recursive: true, mode: 0o755 })
+  for (const dir of [files.dir, files.root]) mkdirSync(dir, { recursive: true, mode: 0o755 })
   const built = resolve(import.meta.dirname, '..')
   const plan = await planLab({
     stateDir,

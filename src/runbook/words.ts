@@ -54,7 +54,7 @@ export const unitName = matching(
 })
 
 // Such a path is used without quotes in unit files, the node's YAML and `sh`.
-const plainPath = /^\/[A-Za-z0-9._+@:=,/-]*$/
+export const plainPath = /^\/[A-Za-z0-9._+@:=,/-]*$/
 
 export const absolutePath = text('a path')
   .max(1024, { error: 'is longer than 1024 characters' })

@@ -134,3 +134,11 @@ test('tokens in paths are replaced, unknown ones stay', () => {
     agent: undefined,
   })
 })
+
+test('a known_hosts file keeps the space in its path', () => {
+  const text = 'userknownhostsfile /home/two words/.ssh/known_hosts /home/two words/.ssh/known_hosts2\n'
+  expect(readSettings(text, { host: 'alias' }).knownHostsFiles).toEqual([
+    '/home/two words/.ssh/known_hosts',
+    '/home/two words/.ssh/known_hosts2',
+  ])
+})

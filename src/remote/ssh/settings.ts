@@ -85,7 +85,8 @@ export function readSettings(text: string, login: AskedLogin): SshSettings {
     identitiesOnly: one('identitiesonly') === 'yes',
     agent: agentOf(one('identityagent'), path),
     knownHostsFiles: [...all('userknownhostsfile'), ...all('globalknownhostsfile')]
-      .flatMap((files) => files.split(' '))
+      // ssh prints them without quotes, so only a space before the start of a path separates two files.
+      .flatMap((files) => files.split(/ (?=[/~%$])/))
       .filter(isSet)
       .map(path),
     hostKeyAlias: one('hostkeyalias') || undefined,
