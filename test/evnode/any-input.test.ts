@@ -49,6 +49,7 @@ import { cosmosProblem, readGenesis } from '../../src/evnode/genesis.ts'
 import { objectOr } from '../../src/evnode/json.ts'
 import {
   explainError,
+  isDiskFull,
   memberNeverIn,
   storeIsBroken,
   storeIsForked,
@@ -105,7 +106,7 @@ import { isHarmlessVariable, likeProduction, rehearsable } from '../../src/evnod
 import { sandboxProblems } from '../../src/evnode/unit/sandbox.ts'
 import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
-import { addedFrameUnit, aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
+import { addedFrameUnit, aloneUnit, frameUnit, lacksPrivateNetwork } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, newerThanTested, versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
 import { isExtended, withVolume } from '../../src/evnode/with-volume.ts'
@@ -296,6 +297,8 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['readLog', readLog, log],
   ['explainError', (text) => explainError(text) ?? '', log.slice(0, 400)],
   ['memberNeverIn', memberNeverIn, log.slice(0, 400)],
+  ['isDiskFull', isDiskFull, log.slice(0, 400)],
+  ['lacksPrivateNetwork', lacksPrivateNetwork, log.slice(0, 400)],
   ['storeIsOther and storeIsBroken', (text) => [storeIsOther(text), storeIsBroken(text)], log.slice(0, 400)],
   ['eventOf', (text) => eventOf(text) ?? readLogLine(text), log.split('\n')[0] ?? ''],
   [

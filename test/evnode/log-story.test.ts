@@ -212,3 +212,17 @@ test.each(['leadership lost while committing log', 'node is not the leader'])(
     advises('start the other nodes', `${JSON.stringify(failed)}\nError: leader lock lost`)
   },
 )
+
+test("a full disk in a line of the Raft library counts more than the leader's exit, until a block comes", () => {
+  const raft = (message: string) => JSON.stringify({ component: 'raft-hashicorp', message })
+  const log = [
+    raft('[ERROR] raft: failed to commit logs: error="write /r/raft-log.db: no space left on device"'),
+    raft('[ERROR] raft: failed to take snapshot: error="unknown"'),
+    'Error: leader lock lost',
+  ].join('\n')
+  expect(storyOf(log)).toMatchObject({
+    next: expect.stringMatching(/^the disk is full/),
+    unexplained: [{ line: expect.stringContaining('failed to take snapshot') }],
+  })
+  expect(storyOf(`${log}\n${fixture('logs/single-start-to-clean-stop.jsonl')}`).next).not.toContain('disk')
+})

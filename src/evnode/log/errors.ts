@@ -21,6 +21,9 @@ const neverIn = /bootstrap only works on new clusters/
  */
 export const memberNeverIn = (error: string) => neverIn.test(error)
 
+const diskFull = /no space left on device|disk quota exceeded/i
+export const isDiskFull = (error: string) => diskFull.test(error)
+
 const otherBlocks =
   /invalid state detected .*do not match local state|local state diverged from raft|block hash mismatch at height/
 
@@ -65,6 +68,13 @@ export const concernsClient = /execution|payload|forkchoice|reorg|StateRoot|clos
 
 /** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
 export const knownErrors: readonly Entry[] = [
+  // First, because the node wraps this cause in many other errors.
+  entry(
+    diskFull,
+    'the disk is full',
+    'make room on the disk that `df -h` shows as full, then restart the node; `evha check RUNBOOK` says whether its store is damaged',
+    false,
+  ),
   entry(
     /Raft is off in its flags or in/,
     "the member has a single sequencer's configuration, and evha's fence keeps it from signing beside the cluster",

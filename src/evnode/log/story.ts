@@ -1,4 +1,4 @@
-import { explainError, type KnownError } from './errors.ts'
+import { explainError, isDiskFull, type KnownError } from './errors.ts'
 import { describeEvent } from './event-words.ts'
 import { type LogLine, readLogLine } from './line.ts'
 import { type LogMeaning, meaningOf } from './logs.ts'
@@ -68,6 +68,8 @@ export class LogReader {
   #lastBlock: number | undefined
   /** The cure for an error that has ended block production since the last block. */
   #halted: string | undefined
+  /** The cure for a full disk since the last block. The errors that follow it name other causes. */
+  #diskFull: string | undefined
   #produced: { from: number; to: number; count: number } | null = null
   readonly #twice = new Set<number>()
   readonly #first: StoryEntry[] = []
@@ -144,6 +146,7 @@ export class LogReader {
   #block(meaning: Extract<LogMeaning, { kind: 'produced' | 'syncing' }>, atMs: number | undefined): void {
     this.#last = meaning
     this.#halted = undefined
+    this.#diskFull = undefined
     const { kind, height } = meaning
     if (this.#open?.kind === kind && height > this.#open.to) {
       this.#open.to = height
@@ -182,8 +185,9 @@ export class LogReader {
   }
 
   #explain(line: LogLine): void {
-    if (quiet.test(line.message) || line.level === 'info' || line.level === 'debug' || line.level === 'trace')
-      return
+    // The node logs the lines of the Raft library without their level.
+    const level = line.message.startsWith('[ERROR]') ? 'error' : (line.level ?? '')
+    if (quiet.test(line.message) || ['info', 'debug', 'trace'].includes(level)) return
     const error = line.fields['error'] ?? line.fields['err'] ?? ''
     const text = `${line.message}${error === '' ? '' : `: ${error}`}`
     const known = explainError(text)
@@ -191,11 +195,12 @@ export class LogReader {
       this.#halted = known?.cure ?? 'read the last lines, fix their cause, then restart the node'
     // The fence refuses before the node runs, so the node's own last line is from its previous stop.
     if (text.includes('evha refuses to start')) this.#last = { kind: 'fatal', error: text }
+    if (isDiskFull(text)) this.#diskFull = known?.cure
     if (known !== undefined) {
       count(this.#errors, known, text, line.atMs)
       return
     }
-    const isBad = line.level === 'error' || line.level === 'fatal' || line.level === 'panic'
+    const isBad = ['error', 'fatal', 'panic'].includes(level)
     if (!isBad && !/^(Error:|panic:|fatal error:)/.test(line.message)) return
     const key = cut(text.replace(/[0-9a-f]{16,}|\d+/gi, '#'), lineCharsMax)
     if (this.#unexplained.has(key) || this.#unexplained.size < 500)
@@ -205,6 +210,7 @@ export class LogReader {
   #next(errors: readonly ErrorSeen[]): string {
     if (this.#twice.size > 0)
       return 'a height was produced twice here: stop every node, and compare the hashes of these heights on all of them before anything starts again'
+    if (this.#diskFull !== undefined) return `the disk is full: ${this.#diskFull}`
     const last = this.#last
     if (last === undefined && this.#usage > 0)
       return 'the node printed its flags because it ended with an error: the line `Error: …` stands above them; give more of the log'
