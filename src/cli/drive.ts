@@ -168,7 +168,7 @@ export function tellPress(
       : ['continue with:', `  ${commandOn('resume', run.id, shared.stateDir)}`]
   narrator.say([
     '',
-    ...pressLines(press, spoken[signal] ?? signal, state).flatMap((line) =>
+    ...pressLines(press, spoken[signal] ?? signal, state, narrator.part === '').flatMap((line) =>
       wrap(line, widthOf(process.stderr)),
     ),
     ...(isTakenBack ? ['approvals given in advance no longer count: every gate asks again'] : []),

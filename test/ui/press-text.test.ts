@@ -10,6 +10,8 @@ test('before the window Ctrl-C finishes the step and stops there', () => {
     'Ctrl-C: finishing "inspecting every host; nothing is changed", then stopping there; press Ctrl-C again to stop now',
   ])
   expect(pressLines('now', 'Ctrl-C', at([]))).toHaveLength(1)
+  // A rehearsal has no resume.
+  expect(pressLines('now', 'Ctrl-C', at([]), false)).toEqual(['Ctrl-C: stopping now'])
 })
 
 test.each([

@@ -167,7 +167,7 @@ async function run(runbook: string | undefined, given: Options, shared: SharedOp
           : []),
         ...(record.ok
           ? nextAfter(runbook, options, record.digest, shared)
-          : nextAfterFailure(runbook, record.runs.at(-1), options, shared)),
+          : nextAfterFailure(runbook, record.runs.at(-1), options, shared, ended !== null)),
       ],
     }
   } finally {
@@ -229,13 +229,16 @@ function nextAfterFailure(
   run: string | undefined,
   { on }: Options,
   shared: SharedOptions,
+  isInterrupted: boolean,
 ): string[] {
   const why = run === undefined ? [] : ['what happened:', `  ${commandOn('report', run, shared.stateDir)}`]
   if (runbook === undefined) return why
   if (on !== undefined)
     return [
       ...(run === undefined ? [] : [`log: ${findRun(shared.stateDir, run).log}`]),
-      'the throwaway chain cannot be resumed; after your fix, rehearse again:',
+      isInterrupted
+        ? 'you have stopped the rehearsal; to start it again, type:'
+        : 'the throwaway chain cannot be resumed; after your fix, rehearse again:',
       `  ${quoteAll(['evha', 'rehearse', runbook, ...on.flatMap((host) => ['--on', host])])}${stateDirOption(shared.stateDir)}`,
     ]
   return [

@@ -7,10 +7,16 @@ export type Press = 'soon' | 'now' | 'leave'
  * Explains what a Ctrl-C means for the run and, when the chain is down or is about to, for the chain. `signal` is
  * the operator's name for it. Without a state nothing was begun.
  */
-export function pressLines(press: Press, signal: string, state: StateView | null): string[] {
+export function pressLines(
+  press: Press,
+  signal: string,
+  state: StateView | null,
+  canResume = true,
+): string[] {
   const what = state === null ? 'the current step' : `"${state.says}"`
   const open = state?.tags.has('chain-stopped') === true || state?.phase === 'window'
   if (press === 'leave') return [`${signal}: exiting at once`]
+  if (press === 'now' && !canResume) return [`${signal}: stopping now`]
   if (press === 'now') {
     return [
       `${signal}: stopping now; \`evha resume\` checks how far the current step got`,
