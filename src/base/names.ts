@@ -97,4 +97,4 @@ export const allHookNames = [...hookNames, ...watchHookNames] as const
 export type AnyHookName = (typeof allHookNames)[number]
 
 /** The key of the predicted downtime in a gate's evidence. Its parts follow it. Journals store it, so it stays. */
-export const windowRow = 'window'
+export const windowRow = 'downtime'

@@ -28,7 +28,7 @@ const answer = await approver.ask(
     evidence: [
       ['head', '48213'],
       ...(gate === 'cutover'
-        ? [['window', 'predicted 5.4 s'] as const, ...parts, ['after commit', 'rollback'] as const]
+        ? [['downtime', 'predicted 5.4 s'] as const, ...parts, ['after commit', 'rollback'] as const]
         : []),
     ],
     asks: asksAt(gate as Gate),

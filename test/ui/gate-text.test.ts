@@ -7,7 +7,7 @@ const question = {
   chain: 'lab-chain',
   evidence: [
     ['head', '48213  0x9f3c…a1  by node-1'],
-    ['window', 'predicted 5.1 s (p95 6.8 s), budget 30 s'],
+    ['downtime', 'predicted 5.1 s (p95 6.8 s), budget 30 s'],
     ['', 'stop 0.9 s (measured), sync 0.3 s (measured), last start to first block 3.4 s (measured)'],
   ] as const,
   asks: asksAt('cutover'),
@@ -17,10 +17,10 @@ test('a gate shows the question, the evidence, the irreversible part and the tex
   expect([...gateLines(question, 80), ...askLines(question.asks, 80)].join('\n')).toBe(`
   Ready to cut over  lab-chain
 
-  head    48213  0x9f3c…a1  by node-1
-  window  predicted 5.1 s (p95 6.8 s), budget 30 s
-          stop 0.9 s (measured), sync 0.3 s (measured), last start to first
-          block 3.4 s (measured)
+  head      48213  0x9f3c…a1  by node-1
+  downtime  predicted 5.1 s (p95 6.8 s), budget 30 s
+            stop 0.9 s (measured), sync 0.3 s (measured), last start to first
+            block 3.4 s (measured)
 
   if you approve  the chain stops; before the commit, any failure brings the old
                   sequencer back by itself

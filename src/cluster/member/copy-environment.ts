@@ -35,7 +35,7 @@ export async function environmentLacking(
   )
 }
 
-/** Environment files go from host to host with owner and mode, because they may hold secrets. */
+/** Environment files are copied with owner and mode, because they may hold secrets. */
 export async function copyEnvironment(context: StepContext<MemberFacts>, unit: Unit): Promise<void> {
   const { source } = context
   const lacking = await environmentLacking(context, unit)

@@ -27,7 +27,7 @@ const states = table('migrate', {
     tries('preparePeers', '#copySigner'),
   ),
   copySigner: prepares(
-    'copying signer.json from {source} to each peer, host to host',
+    'copying signer.json from {source} to each peer, through this workstation',
     tries('copySigner', '#seedData'),
   ),
   seedData: prepares('copying the data of {source} while the chain runs', tries('seedData', '#smoke')),

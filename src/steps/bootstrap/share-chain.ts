@@ -12,7 +12,7 @@ import type { BootstrapFacts } from './facts.ts'
 type Context = StepContext<BootstrapFacts>
 
 /**
- * Key, genesis and evha's own passphrase go from host to host through a pipe and never reach the workstation's disk.
+ * Key, genesis and evha's own passphrase pass through the workstation's memory, and never reach its disk.
  */
 export const shareChain: Step<'shareChain', BootstrapFacts> = {
   name: 'shareChain',

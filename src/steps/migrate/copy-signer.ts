@@ -13,7 +13,7 @@ import { done, fact, type Host, notYet } from '../../step/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 
 /**
- * Gives every peer the sequencer's key. signer.json goes from host to host through a pipe, and never
+ * Gives every peer the sequencer's key. signer.json passes through the workstation's memory, and never
  * reaches the workstation's disk, argv, environment or log.
  */
 export const copySigner: MigrationStep<'copySigner'> = {

@@ -46,8 +46,11 @@ export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
           : [['clients', standsInWords(clients, stop.height)] satisfies GateEvidence['evidence'][number]]),
         ...(replay === undefined ? [] : [['left to replay', replayInWords(replay)] as const]),
         ...(queued === undefined ? [] : [['queue', queueInWords(queued, hasClients(context))] as const]),
-        ['fence', 'holds: the old sequencer cannot start'],
-        ['warm', `${warm.join(', ')}: ${warm.length} of the ${context.quorum} that a quorum needs`],
+        ['old sequencer', 'stopped, and cannot start'],
+        [
+          'started',
+          `${warm.join(', ')}: ${warm.length} of the ${context.quorum} members that a quorum needs`,
+        ],
         ['chain is down', seconds(context.now() - stop.stopAtMs)],
       ],
     })

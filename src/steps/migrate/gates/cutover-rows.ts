@@ -27,8 +27,8 @@ export async function cutoverRows(
   return [
     ['head', `${head.height}  ${shortHash(head.hash)}  by ${source.spec.name}`],
     [
-      'seeded',
-      `${peers.length}/${peers.length}, ${ago(context.now() - Date.parse(pass.at))}; the last pass moved ${sizeInWords(pass.lastPassBytes)}`,
+      'data copied',
+      `to ${peers.length} hosts, ${ago(context.now() - Date.parse(pass.at))}; the last copy moved ${sizeInWords(pass.lastPassBytes)}`,
     ],
     ...delays,
     ...(clients === null ? [] : [['clients', distancesInWords(clients)] as const]),

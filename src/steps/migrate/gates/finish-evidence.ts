@@ -80,7 +80,7 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
               ] as const,
             ]),
         [
-          'hash link',
+          'block hashes',
           soak.hashContinuity
             ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
             : 'broken',
@@ -92,7 +92,7 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
         ...(isSound ? lossRows(context.runbook, await daPlacesOf(context, members)) : []),
         ...findingRows(others),
         ...(others.some((one) => isFork(one) || one.id === 'not-checked') ? [] : [noForkRow(soak.daChecked)]),
-        ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
+        ['finish', 'makes the new systemd units permanent, and removes temporary files'],
       ],
     })
   },
@@ -159,7 +159,7 @@ const isFork = ({ id }: Finding) => id === 'member-forked' || id === 'chain-fork
 const noForkRow = (daChecked: boolean) =>
   [
     'signed twice',
-    `none on the nodes now; ${daChecked ? 'none on DA' : 'DA did not answer'} in the soak`,
+    `none on the nodes now; ${daChecked ? 'none on DA' : 'DA did not answer'} after the cutover`,
   ] as const
 
 const daRows = (not: NotSubmitted | null, first: number): GateEvidence['evidence'] =>

@@ -67,6 +67,6 @@ export function onlyEmptyNotes(soak: MigrationFacts['soak'] | undefined): readon
   const { fullBefore, blocksBefore, blocksAfter } = soak.onlyEmpty
   const newest = blocksAfter === 1 ? 'block was' : `${blocksAfter} blocks were`
   return [
-    `${fullBefore} of the last ${blocksBefore} blocks before the cutover had transactions, but the last ${newest} empty in the soak: transactions may not reach the leader${soak.leader === '' ? '' : `, ${soak.leader}`}. Send one, and see whether a block includes it`,
+    `${fullBefore} of the last ${blocksBefore} blocks before the cutover had transactions, but the last ${newest} empty after it: transactions may not reach the leader${soak.leader === '' ? '' : `, ${soak.leader}`}. Send one, and see whether a block includes it`,
   ]
 }

@@ -14,7 +14,7 @@ export const windowParts = {
   height: 'lock the store',
   sync: 'sync',
   proof: 'proof',
-  warm: 'warm',
+  warm: 'start the first members',
   decision: 'decision',
   replay: 'replay of missing blocks to the execution clients',
   produce: 'last start to first block',
