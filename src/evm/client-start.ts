@@ -113,10 +113,10 @@ export function startFindings(starts: Starts): Finding[] {
         notes(
           'client-crash-cost',
           first,
-          'if the execution client beside the leader is killed, the chain makes no block for about 15 s',
+          'if the execution client beside the leader is killed, the chain makes no block for about 6 s',
           'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
           "let users send to evha's proxy or to full nodes, not to a member's client",
-          `with ev-reth, whose node asks it again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
+          `the guard hands the lead over; if no member can take it, the node asks its client again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
         ),
       ),
     ...short

@@ -11,7 +11,7 @@ const oldestVersion = 'v1.1.1'
 /** The version on which all facts here were seen or read (node.md: Version). */
 export const knownVersion = 'v1.2.3'
 
-export const upgradeCure = `get ev-node ${knownVersion} or later`
+export const upgradeCure = `get ev-node ${knownVersion}`
 
 /** After the restart of its sequencer such a node may get no block for minutes (node.md: Version). */
 export const oldFullNodes =

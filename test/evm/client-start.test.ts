@@ -83,7 +83,7 @@ test('check says what a crash of a client costs', () => {
   ).toMatchObject([
     {
       level: 'notes',
-      what: expect.stringContaining('makes no block for about 15 s'),
+      what: expect.stringContaining('makes no block for about 6 s'),
       why: expect.stringMatching(/still in the pools of its peers/),
       cure: expect.stringContaining('full nodes'),
       evidence: expect.stringMatching(/newest block: the client of node-1, which writes each block/),

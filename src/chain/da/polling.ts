@@ -106,7 +106,7 @@ export const subscribes = (name: string, because: string, cure: string, seen: st
     seen,
   )
 
-export const buildCannotPoll = (name: string, cure = `get ev-node ${knownVersion} or later`): Finding =>
+export const buildCannotPoll = (name: string, cure = `get ev-node ${knownVersion}`): Finding =>
   subscribes(
     name,
     `its build is not known to be ev-node ${pollsSince} or later`,
