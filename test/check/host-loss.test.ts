@@ -79,7 +79,10 @@ const findingOf = (id: string, ...changes: readonly Changes[]) =>
 const daOnLostHost = [
   is(1, 'lost'),
   ...[2, 3].map((k) =>
-    on(k, { 'da.route.daAddress': 'http://poll@10.0.0.1:7980', 'da.head': { kind: 'timeout', afterMs: 4_000 } }),
+    on(k, {
+      'da.route.daAddress': 'http://poll@10.0.0.1:7980',
+      'da.head': { kind: 'timeout', afterMs: 4_000 },
+    }),
   ),
 ]
 
@@ -108,7 +111,9 @@ test('a leader without funds beside a bare majority gets the cause and the comma
   ]
   expect(findingOf('da-not-submitted', ...empty, is(1, 'lost'))).toMatchObject({
     what: expect.stringContaining('has no funds'),
-    cure: expect.stringMatching(/^send funds.* let node-2 lead.*: evha restart RUNBOOK --node node-3 --without node-1$/),
+    cure: expect.stringMatching(
+      /^send funds.* let node-2 lead.*: evha restart RUNBOOK --node node-3 --without node-1$/,
+    ),
   })
   expect(findingOf('da-not-submitted', ...empty)?.cure).not.toContain('evha restart')
 })

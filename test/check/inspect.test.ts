@@ -102,7 +102,7 @@ test.each([
   ["the guard's hand-over for finality", 'guard-finality.sh'],
   ['a hand-over that evha has asked for', 'guard-act.sh'],
 ])('%s is no lost lead', (_, file) => {
-  const said = /(?:say|log_for_member) "(.*It gives the lead.*)"/.exec(shellFile(file))?.[1]
+  const said = /"([^"\n]*It gives the lead.*)"/.exec(shellFile(file))?.[1]
   const line = `1800000003.000000 node-1 evha-guard[7]: evha: ${said}`
   const lossesAfter = (loss: string) => summaryOf([...readLog(line), ...logged(loss)]).leadLostAgoMs
   expect([lossesAfter('leaderLockLost@1800000004'), lossesAfter('leaderLockLost@1800000060')]).toEqual([

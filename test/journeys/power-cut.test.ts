@@ -29,7 +29,7 @@ import {
   makesBlocks,
   submitsHead,
 } from '../site/blocks.ts'
-import { setDisk } from '../site/faults.ts'
+import { noteMoment, setDisk } from '../site/faults.ts'
 import { GuardJournals } from '../site/guard-actions.ts'
 import { journey } from '../site/journey.ts'
 import { blocker, check, ends, killedAfter, runs, toTheEnd, wordsFor } from '../site/operator.ts'
@@ -177,13 +177,11 @@ journey(
         )
         await allMayLead(hosts)
         const [leader, others] = [await leaderOf(hosts), hosts.names.slice(1)]
-        if (leader !== 'node-1')
-          await did(
-            hosts,
-            leader,
-            'sh',
-            quoteAll(handOver(specOf(hosts, leader), specOf(hosts, 'node-1')).argv),
-          )
+        if (leader !== 'node-1') {
+          noteMoment(hosts.dir, 'a hand-over to node-1')
+          const { argv } = handOver(specOf(hosts, leader), specOf(hosts, 'node-1'))
+          await did(hosts, leader, 'sh', quoteAll(argv))
+        }
         await until('node-1 to lead', async () => (await leaderOf(hosts)) === 'node-1' || undefined)
         await makesBlocks(hosts)
         await did(hosts, 'node-1', 'sync -f /')

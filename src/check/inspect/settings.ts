@@ -4,6 +4,7 @@ import { changedDa } from '../../chain/da/runbook-route.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { polledAddress } from '../../evnode/config/da-polling.ts'
+import { daTokenKey } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { hasKeeper } from '../../evnode/unit/da-start.ts'
@@ -93,7 +94,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     hasKeeper: hasKeeper(files.unitText),
     following,
     isDaAddressFixed: unitTaking(host, files, polledAddress(config.daAddress)) === null,
-    otherDa: otherDa === null ? ['da.auth_token'] : Object.keys(otherDa),
+    otherDa: otherDa === null ? [daTokenKey] : Object.keys(otherDa),
     isContained,
     exposed: exposed.flat(),
     publicKey,

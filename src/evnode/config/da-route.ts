@@ -1,12 +1,14 @@
 import type { ConfigChanges, NodeConfig } from './config.ts'
 
+export const daTokenKey = 'da.auth_token'
+
 /** How one node reaches DA. Members may differ in it. */
 export type DaRoute = Pick<NodeConfig, 'daAddress' | 'daAuthToken' | 'daSigningAddresses' | 'daTimeoutMs'>
 
 /** A route as settings of evnode.yaml. */
 export const routeSettings = (route: Partial<DaRoute>): ConfigChanges => ({
   ...(route.daAddress === undefined ? {} : { 'da.address': route.daAddress }),
-  ...('daAuthToken' in route ? { 'da.auth_token': route.daAuthToken ?? '' } : {}),
+  ...('daAuthToken' in route ? { [daTokenKey]: route.daAuthToken ?? '' } : {}),
   ...(route.daSigningAddresses === undefined
     ? {}
     : { 'da.signing_addresses': route.daSigningAddresses.join(',') }),
@@ -19,6 +21,6 @@ export const ownDaKeys = ({
   readonly da?: Partial<Record<'address' | 'tokenFile' | 'signingAddresses', unknown>>
 }): string[] => [
   ...(da.address === undefined ? [] : ['da.address']),
-  ...(da.tokenFile === undefined ? [] : ['da.auth_token']),
+  ...(da.tokenFile === undefined ? [] : [daTokenKey]),
   ...(da.signingAddresses === undefined ? [] : ['da.signing_addresses']),
 ]

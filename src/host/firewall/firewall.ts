@@ -3,14 +3,14 @@ import { isIP } from 'node:net'
 import { reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type Finding, warns } from '../../step/finding.ts'
-import { orNull, succeeds } from '../../step/run-command.ts'
+import { orNull, runCommand } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 
 /** Any other host gets the words for ufw. */
-export const runsFirewalld = async (context: CommonContext, host: Host): Promise<boolean> =>
-  (await orNull(context, () =>
-    succeeds(context, host, reads('see whether firewalld runs', script('firewall-cmd --state'))),
-  )) === true
+export async function runsFirewalld(context: CommonContext, host: Host): Promise<boolean> {
+  const ask = reads('see whether firewalld runs', script('firewall-cmd --state'))
+  return (await orNull(context, () => runCommand(context, host, ask)))?.stdout.trim() === 'running'
+}
 
 type Named = Pick<NodeSpec, 'name' | 'address'>
 

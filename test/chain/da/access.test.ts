@@ -124,7 +124,9 @@ test('only a host without a connection is sent to its firewall, and secrets in t
     'http://user:secret@192.0.2.30:7980/secret',
   ]
   const [found] = await findings(addresses, { head: async () => ({ kind: 'closed', why: 'refused' }) })
-  expect(found?.cure).toBe('open TCP 7980 to 192.0.2.30 for this host, and check that DA runs')
+  expect(found?.cure).toBe(
+    'open TCP 7980 to 192.0.2.30 for this host, and check that DA runs; if that DA node is lost, use another one of the same network, and name it in the runbook under `da` of node-3 (address, tokenFile, signingAddresses)',
+  )
   expect(JSON.stringify(found)).not.toContain('secret')
 })
 

@@ -60,7 +60,10 @@ const isGone = 'if is_da_gone; then echo gone; else echo there; fi'
 test('a DA node that is slow, or that refuses, is not gone', async () => {
   const fake = new FakeDa({ blobs: {} })
   const silent = `http://127.0.0.1:${await listening(createServer(() => undefined))}`
-  expect([await fake.run(isGone, silent), await fake.run(isGone, 'http://127.0.0.1:1')]).toEqual(['there', 'there'])
+  expect([await fake.run(isGone, silent), await fake.run(isGone, 'http://127.0.0.1:1')]).toEqual([
+    'there',
+    'there',
+  ])
 })
 
 test.skipIf(spawnSync('unshare', ['--net', 'iptables-legacy', '-S']).status !== 0)(

@@ -87,11 +87,7 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['no member can submit', 'da=cannot-submit unsentAge=999 fitPeers=0', 'none'],
   ['no member can submit, and it makes no block', 'da=cannot-submit fitPeers=0 idle=21', 'end_stalled'],
   ['the same with a spent budget', 'da=bad aloneWithoutDa=31 spent=3', 'none'],
-  [
-    'the same, and no block comes',
-    'da=bad aloneWithoutDa=31 spent=3 remedies=off logIdle=7',
-    'end_stalled',
-  ],
+  ['the same, and no block comes', 'da=bad aloneWithoutDa=31 spent=3 remedies=off logIdle=7', 'end_stalled'],
   ['it makes none, and remedies are off', 'idle=21 spent=3 remedies=off', 'end_stalled'],
   ['the same with a bare quorum', 'da=bad aloneWithoutDa=31 voters=1', 'none'],
   ['all have lost DA', 'idle=999 da=bad fitPeers=0', 'none'],
@@ -103,30 +99,40 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['it follows', 'role=follower', 'forbid'],
 ])
 
-table("a stop of the leader's unit waits", `${elected} hold=none hasProduced=1 isStopping=1 stopsIn=45 finalPeers=2`, action, [
-  ['headers are under way', '', 'none'],
-  ['headers and data are at one height', 'isDaLevel=1', 'try_pause'],
-  ['only the headers rest', 'isDaIdle=1', 'none'],
-  ['the same, later', 'isDaIdle=1 stopsIn=29', 'try_pause'],
-  ['no rest comes', 'stopsIn=11', 'try_pause'],
-  ['the followers still read', 'isDaPaused=1 isPauseReal=1 pausedAge=20', 'none'],
-  ['one has read all', 'isDaPaused=1 isPauseReal=1 pausedAge=10 readPeers=1', 'step_down'],
-  ['nobody could take over', 'isDaPaused=1 isPauseReal=1 pausedAge=4 voters=1', 'step_down'],
-  ['the time is up', 'isDaPaused=1 isPauseReal=1 stopsIn=0', 'step_down'],
-  ['it has no DA', 'da=bad', 'step_down'],
-  ['its client has stopped first', 'idle=7 client=bad', 'step_down'],
-  ['remedies are off', 'isDaLevel=1 remedies=off spent=3', 'try_pause'],
-])
+table(
+  "a stop of the leader's unit waits",
+  `${elected} hold=none hasProduced=1 isStopping=1 stopsIn=45 finalPeers=2`,
+  action,
+  [
+    ['headers are under way', '', 'none'],
+    ['headers and data are at one height', 'isDaLevel=1', 'try_pause'],
+    ['only the headers rest', 'isDaIdle=1', 'none'],
+    ['the same, later', 'isDaIdle=1 stopsIn=29', 'try_pause'],
+    ['no rest comes', 'stopsIn=11', 'try_pause'],
+    ['the followers still read', 'isDaPaused=1 isPauseReal=1 pausedAge=20', 'none'],
+    ['one has read all', 'isDaPaused=1 isPauseReal=1 pausedAge=10 readPeers=1', 'step_down'],
+    ['nobody could take over', 'isDaPaused=1 isPauseReal=1 pausedAge=4 voters=1', 'step_down'],
+    ['the time is up', 'isDaPaused=1 isPauseReal=1 stopsIn=0', 'step_down'],
+    ['it has no DA', 'da=bad', 'step_down'],
+    ['its client has stopped first', 'idle=7 client=bad', 'step_down'],
+    ['remedies are off', 'isDaLevel=1 remedies=off spent=3', 'try_pause'],
+  ],
+)
 
-table('the guard tries whether DA is gone', `${member} isLive=1 role=follower`, 'may_wait_for_da && echo yes', [
-  ['blocks come', '', ''],
-  ['no block comes', 'idle=2', 'yes'],
-  ['the member is elected', 'role=closed', 'yes'],
-  ['it leads, before its first block', 'role=leader', 'yes'],
-  ['it has submissions to lose', 'role=leader hasProduced=1 idle=9', ''],
-  ['the guard still has to compare with DA', 'idle=9 isCompared=0', ''],
-  ["it is a new cluster's first leader", 'role=leader isLive=0 logged=0', ''],
-])
+table(
+  'the guard tries whether DA is gone',
+  `${member} isLive=1 role=follower`,
+  'may_wait_for_da && echo yes',
+  [
+    ['blocks come', '', ''],
+    ['no block comes', 'idle=2', 'yes'],
+    ['the member is elected', 'role=closed', 'yes'],
+    ['it leads, before its first block', 'role=leader', 'yes'],
+    ['it has submissions to lose', 'role=leader hasProduced=1 idle=9', ''],
+    ['the guard still has to compare with DA', 'idle=9 isCompared=0', ''],
+    ["it is a new cluster's first leader", 'role=leader isLive=0 logged=0', ''],
+  ],
+)
 
 const notFinal = 'isLive=1 isCalm=1 lateAge=16 finalIdle=16 included=50 dueHeight=60'
 const paused = 'isDaPaused=1 isPauseReal=1 pausedAge=10 readPeers=1'

@@ -96,13 +96,16 @@ export class FakeDa {
   #answer(method: string, params: unknown[]): object {
     const [first] = params
     if (method === 'blob.Submit') {
-      if (Array.isArray(first) && first.length === 0) return this.da.onProbe ?? refusal('state: no blobs provided')
+      if (Array.isArray(first) && first.length === 0)
+        return this.da.onProbe ?? refusal('state: no blobs provided')
       this.submitted.push(params)
       return this.da.onSubmit ?? { result: 400 }
     }
     if (method.startsWith('state.Balance')) {
       const amount = this.da.balances?.[String(first ?? '')]
-      return amount === undefined ? refusal('not found') : { result: { denom: 'utia', amount: String(amount) } }
+      return amount === undefined
+        ? refusal('not found')
+        : { result: { denom: 'utia', amount: String(amount) } }
     }
     if (method === 'blob.GetAll') {
       this.read.push(Number(first))

@@ -1,6 +1,7 @@
 // The runbook's DA reaches the members, also while one of them is down.
 import { expect } from 'vitest'
 import { readConfig } from '../../../src/evnode/config/config.ts'
+import { recipe } from '../../documented.ts'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'
 import { day } from './days.ts'
 
@@ -15,7 +16,7 @@ day('check and both gates of a migration say what the loss of a host costs', asy
   expect((await today.ends(0, 'check RUNBOOK')).said).toMatch(table)
   expect((await today.ends(4, 'migrate RUNBOOK')).said).toMatch(table)
   const { said } = await today.ends(4, `resume ${toFinishGate}`)
-  expect(said.slice(said.lastIndexOf('hash link'))).toMatch(table)
+  expect(said.slice(said.lastIndexOf('block hashes'))).toMatch(table)
 })
 
 day('the printed restart changes DA without node-1, which gets it when it is back', async (today) => {
@@ -42,11 +43,13 @@ day('the printed restart changes DA without node-1, which gets it when it is bac
 day('a restart without a majority, or without its own node, is refused', async (today) => {
   await today.migrated()
   for (const [options, why] of [
-    ['--without node-1 --without node-2', 'a majority needs 2'],
-    ['--without node-1 --node node-1', 'is the node to restart'],
-    ['--without node-1 --reboot', 'cannot be used with'],
-  ])
-    expect((await today.ends(2, `restart RUNBOOK ${options}`)).said).toContain(why)
+    ['--without node-2', 'a majority needs 2'],
+    ['--node node-1', 'is the node to restart'],
+    ['--reboot', 'cannot be used with'],
+  ]) {
+    const line = `${recipe('evha restart RUNBOOK --without node-1').join(' ')} ${options}`
+    expect((await today.ends(2, line)).said).toContain(why)
+  }
 })
 
 day("a replacement gives the runbook's DA to the members that stay", { hosts: 5 }, async (today) => {

@@ -101,12 +101,15 @@ day('the abort of a run that was killed in its window does not end with evha res
   expect((await today.ends(5, 'abort')).said).not.toContain('evha resume')
 })
 
-day('an outdated plan is refused also while a finding blocks, which may be gone a moment later', async (today) => {
-  const plan = today.runbook.replace('runbook.yaml', 'plan.json')
-  await today.ends(0, `plan RUNBOOK --out ${plan}`)
-  const { files, spec } = today.host('node-1')
-  files.write(spec.binary, `${files.read(spec.binary)} rebuilt`)
-  expect((await today.ends(2, `migrate ${plan}`)).said).toContain('the binary of the node has changed')
-  today.cutOff('node-2')
-  expect((await today.ends(3, `migrate ${plan}`)).said).toContain('cannot compare the hosts with the plan')
-})
+day(
+  'an outdated plan is refused also while a finding blocks, which may be gone a moment later',
+  async (today) => {
+    const plan = today.runbook.replace('runbook.yaml', 'plan.json')
+    await today.ends(0, `plan RUNBOOK --out ${plan}`)
+    const { files, spec } = today.host('node-1')
+    files.write(spec.binary, `${files.read(spec.binary)} rebuilt`)
+    expect((await today.ends(2, `migrate ${plan}`)).said).toContain('the binary of the node has changed')
+    today.cutOff('node-2')
+    expect((await today.ends(3, `migrate ${plan}`)).said).toContain('cannot compare the hosts with the plan')
+  },
+)
