@@ -45,7 +45,7 @@ const holds: Readonly<Record<OfMigration, (world: World) => boolean>> = {
   backAlone: (world) => world.process === 'single' && mayRunRaft(world) < size.quorum,
   asked: (world) => world.committed && world.process !== 'single',
   rollingBack: (world) => world.process !== 'single' || !world.committed,
-  // The step that asks the operator has ended the keepers, but the search still has them as armed.
+  // The step that asks the operator has ended the dead-man switches, but the search still has them as armed.
   halfSeen: (world) => world.committed && world.process === 'none' && mayRunRaft({ ...world, kept: 0 }) === 0,
   startingAgain: (world) => world.committed && world.process !== 'single',
   // It can start from any state, and its result is checked below.

@@ -3,10 +3,10 @@ import { storeTree } from '../../src/host/files/tree.ts'
 import { fromInlet, sendOn } from '../../src/host/transfer/direct-stream.ts'
 import {
   authorizeKey,
-  knock,
   knockAnswer,
   makeKey,
   noWay,
+  probeLogin,
   revokeKey,
 } from '../../src/host/transfer/run-key.ts'
 import { packStore } from '../../src/host/transfer/store.ts'
@@ -35,7 +35,7 @@ export function directScripts(spec: NodeSpec): readonly (readonly [string, Model
     [textOf(makeKey(spec, '')), make],
     [textOf(authorizeKey(spec, line)), lay],
     [textOf(revokeKey(spec, '')), take],
-    [textOf(knock(spec, way)), knocks],
+    [textOf(probeLogin(spec, way)), knocks],
     [textOf(sendOn(spec, pack, { ways: [], bytesPerSecondMax: 0 })), send],
     [textOf(fromInlet(spec, pack)), receive],
   ]

@@ -1,5 +1,5 @@
 import { headOf } from '../../src/chain/head.ts'
-import { disarmDeadMan, keyOf } from '../../src/host/dead-man/commands.ts'
+import { disarmDeadMan, fencingToken } from '../../src/host/dead-man/commands.ts'
 import { commitDecision } from '../../src/host/fence/commit-decision.ts'
 import { changeDecision } from '../../src/host/fence/decision.ts'
 import { takePermit } from '../../src/host/fence/permits.ts'
@@ -180,13 +180,13 @@ export function plantedBugs(): readonly Planted[] {
           apply: async (context) => {
             // The dead-man switches get the decision, but their answers are ignored.
             const told = context.peers.map(({ spec, remote }) =>
-              remote.run(disarmDeadMan(spec, keyOf(context), 'nothing')),
+              remote.run(disarmDeadMan(spec, fencingToken(context), 'nothing')),
             )
             await Promise.allSettled(told)
             await runOk(
               context,
               context.source,
-              changeDecision(context.source.spec, ['open'], 'committed', keyOf(context)),
+              changeDecision(context.source.spec, ['open'], 'committed', fencingToken(context)),
             )
             return undefined
           },

@@ -5,13 +5,13 @@ import {
   authorizeKey,
   installHostKeys,
   keyDir,
-  knock,
   knockAnswer,
   makeKey,
   noWay,
+  type PeerTarget,
+  probeLogin,
   removeKey,
   revokeKey,
-  type Way,
 } from '../transfer/run-key.ts'
 import type { CopyContext } from './store-list.ts'
 
@@ -24,7 +24,7 @@ const keySlackSeconds = 3_600
 /** The ways from the source straight to peers, as long as one seeding lasts. */
 export interface DirectWays {
   /** The peers that the source can reach; opened on first use, and only for a pass that is worth it. */
-  open(bytes: number): Promise<ReadonlyMap<Host, Way>>
+  open(bytes: number): Promise<ReadonlyMap<Host, PeerTarget>>
   /** A way broke: from now on the workstation copies to that peer. */
   lose(peer: Host, why: string): void
 }
@@ -32,7 +32,7 @@ export interface DirectWays {
 /** `secondsMax` is how long the passes may take in all. */
 export function directWays(context: CopyContext, secondsMax: number): DirectWays {
   const { via } = context.runbook.copy
-  let opened: Promise<Map<Host, Way>> | null = null
+  let opened: Promise<Map<Host, PeerTarget>> | null = null
   let passes = 0
   return {
     async open(bytes) {
@@ -73,7 +73,7 @@ export async function closeDirectCopy(context: CopyContext): Promise<void> {
   await runOk(context, context.source, removeKey(context.source.spec))
 }
 
-async function openWays(context: CopyContext, secondsMax: number): Promise<Map<Host, Way>> {
+async function openWays(context: CopyContext, secondsMax: number): Promise<Map<Host, PeerTarget>> {
   const { source, peers, run, dryRun } = context
   const made = await runCommand(context, source, makeKey(source.spec, run))
   if (made.exitCode !== 0) {
@@ -87,7 +87,7 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
     ? [`<the public key made in ${keyDir(source.spec)}>`]
     : made.stdout.split('\n')
   const from = [...new Set([source.spec.address, ...seenAs.split(' ').filter(Boolean)])]
-  const found = await onEach(peers, async (peer): Promise<{ way: Way; hostKey: string } | null> => {
+  const found = await onEach(peers, async (peer): Promise<{ way: PeerTarget; hostKey: string } | null> => {
     const { port, hostKey } = await peer.remote.sshd()
     const { shellText } = context.ops
     const installed = await runCommand(
@@ -132,9 +132,9 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
 }
 
 /** null if the source gets in at the peer with the key, else why not. */
-async function whyNot(context: CopyContext, way: Way): Promise<string | null> {
+async function whyNot(context: CopyContext, way: PeerTarget): Promise<string | null> {
   try {
-    const answer = await runCommand(context, context.source, knock(context.source.spec, way))
+    const answer = await runCommand(context, context.source, probeLogin(context.source.spec, way))
     if (answer.stdout.includes(knockAnswer)) return null
     return whyIn(answer.stderr) || 'its sshd runs another command for the key'
   } catch (thrown) {

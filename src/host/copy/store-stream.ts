@@ -6,7 +6,7 @@ import type { Host } from '../../step/step.ts'
 import type { Difference } from '../listing/manifest.ts'
 import { serviceUser } from '../service-user.ts'
 import { fromInlet, sendOn, sentReader } from '../transfer/direct-stream.ts'
-import type { Way } from '../transfer/run-key.ts'
+import type { PeerTarget } from '../transfer/run-key.ts'
 import { dropFromStore, packStore, storeIsLocked, type Unpacking, unpackStore } from '../transfer/store.ts'
 import { type CopyContext, ended, type StoreOptions, timeoutFor, treeOn } from './store-list.ts'
 
@@ -26,11 +26,11 @@ export interface Group {
 
 /** Files that are read once for several peers, which get them straight from the source or through the workstation. */
 export interface Stream extends Group {
-  readonly ways: readonly Way[] | null
+  readonly ways: readonly PeerTarget[] | null
 }
 
 /** The source reads a group twice if it can reach only some of the peers. */
-export function streamsOf(group: Group, ways: ReadonlyMap<Host, Way>): Stream[] {
+export function streamsOf(group: Group, ways: ReadonlyMap<Host, PeerTarget>): Stream[] {
   const straight = group.to.filter(({ peer }) => ways.has(peer))
   const relayed = group.to.filter(({ peer }) => !ways.has(peer))
   const found = straight.flatMap(({ peer }) => ways.get(peer) ?? [])
@@ -151,7 +151,7 @@ async function relayed(
 async function straight(
   context: CopyContext,
   options: CopyOptions,
-  stream: Stream & { readonly ways: readonly Way[] },
+  stream: Stream & { readonly ways: readonly PeerTarget[] },
   pack: Command,
   unpacks: readonly Command[],
 ): Promise<Moved> {

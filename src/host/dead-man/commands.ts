@@ -145,7 +145,7 @@ if [ -d "\${2%/*}" ]; then sync "\${2%/*}"; fi`,
  * This attempt's key of the decision file and of the dead-man switches. It holds the epoch in which they were armed, so a
  * process that takes the run over can use them, and an older one cannot arm them again.
  */
-export function keyOf({
+export function fencingToken({
   run,
   attempt,
   epoch,

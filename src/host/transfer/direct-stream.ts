@@ -1,6 +1,6 @@
 import { type Command, changes, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { bindOf, inletPath, keyDir, type Way, wordsOf } from './run-key.ts'
+import { bindOf, inletPath, keyDir, type PeerTarget, wordsOf } from './run-key.ts'
 
 /**
  * The same command with its input from the inlet instead of the workstation. It opens both ends of the pipe, so that it
@@ -18,7 +18,7 @@ export function fromInlet(spec: NodeSpec, command: Command): Command {
 
 /** Where a stream goes from the source, and how fast. */
 export interface Sending {
-  readonly ways: readonly Way[]
+  readonly ways: readonly PeerTarget[]
   /** Limits the reading, however many peers receive it; 0: no limit. */
   readonly bytesPerSecondMax: number
 }

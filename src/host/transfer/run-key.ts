@@ -14,7 +14,7 @@ export const knockAnswer = 'evha lets in the store of this run'
 export const noWay = { noClient: 69, noKeyFile: 66 } as const
 
 /** How a host reaches a peer's sshd; the names are those of ssh's options. */
-export interface Way {
+export interface PeerTarget {
   /** The peer's node name, under which the source knows its host key. */
   readonly name: string
   readonly user: string
@@ -129,10 +129,10 @@ export function revokeKey(spec: NodeSpec, run: string): Command {
  */
 export const bindOf = ({ address }: NodeSpec) => (address.startsWith('127.') ? address : '')
 
-export const wordsOf = ({ name, user, port, address }: Way) => [name, user, String(port), address]
+export const wordsOf = ({ name, user, port, address }: PeerTarget) => [name, user, String(port), address]
 
 /** Checks that the source reaches the key's forced command on a peer, and nothing else there. */
-export function knock(spec: NodeSpec, way: Way): Command {
+export function probeLogin(spec: NodeSpec, way: PeerTarget): Command {
   return reads(
     `test the login to ${way.name} with the run's key`,
     script(

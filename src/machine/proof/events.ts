@@ -1,6 +1,6 @@
 import type { RunEvent } from '../decider.ts'
 import { type Label, labelOf, saidOf, type Where } from './move.ts'
-import { approval, failedStep, failedWith, type Pilot } from './pilot.ts'
+import { approval, type EngineState, failedStep, failedWith } from './pilot.ts'
 import type { Run } from './world.ts'
 
 /** An event for a run, with its sentence. */
@@ -62,7 +62,7 @@ const unseen = told(
 )
 
 /** The events that the run may get now, without the ends of its step. */
-export function toldTo({ view }: Pilot): readonly NamedEvent[] {
+export function toldTo({ view }: EngineState): readonly NamedEvent[] {
   const { gate, work } = view
   const gated =
     gate === null

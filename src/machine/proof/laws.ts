@@ -1,4 +1,4 @@
-import type { Moment, Move } from './move.ts'
+import type { Move, SearchState } from './move.ts'
 import { mayRunRaft, mayRunSingle, quorumForbidden, type Size, type World } from './world.ts'
 
 /** Something that must never happen. */
@@ -6,7 +6,7 @@ export interface Law<W = World> {
   readonly name: string
   /** The violation as a sentence. */
   readonly broken: string
-  readonly breaks: (from: Moment<W>, move: Move<W>, size: Size) => boolean
+  readonly breaks: (from: SearchState<W>, move: Move<W>, size: Size) => boolean
 }
 
 /** For every procedure: each irreversible effect needs its gate. */

@@ -7,7 +7,7 @@ import { laws } from './laws.ts'
 import { actors } from './migration/actors.ts'
 import { back } from './migration/effects-back.ts'
 import { forward } from './migration/effects-forward.ts'
-import type { Moment } from './move.ts'
+import type { SearchState } from './move.ts'
 import type { Subject } from './subject.ts'
 import { produces, untouched, type World } from './world.ts'
 
@@ -42,7 +42,7 @@ export const migrate = {
   goal: 'migrated',
   owes: {
     says: 'the run has committed and no rollback began, and yet no way leads forward to the cluster',
-    goal: ({ world }: Moment) => world.committed,
+    goal: ({ world }: SearchState) => world.committed,
   },
   produces,
   needNoPeer: [

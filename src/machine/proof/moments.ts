@@ -1,6 +1,6 @@
 import type { StateView } from '../decider.ts'
 import type { WorldId } from './hosts.ts'
-import type { Moment, Where } from './move.ts'
+import type { SearchState, Where } from './move.ts'
 import type { Runs } from './moves.ts'
 
 /** Integers by index; 0 where none was set. */
@@ -80,7 +80,7 @@ export class Moments<W> {
     return this.#rows.get(3 * at + 1)
   }
 
-  at(at: number): Moment<W> {
+  at(at: number): SearchState<W> {
     return { pilot: this.runsAt(at).pilot, world: this.#worlds[this.worldAt(at)] as W }
   }
 

@@ -1,14 +1,14 @@
-import type { Pilot } from './pilot.ts'
+import type { EngineState } from './pilot.ts'
 import type { Run, World } from './world.ts'
 
 /** Another party: a copy of the journal that nobody uses yet, or a second operator at work. */
 export type Second =
-  | { readonly kind: 'copy'; readonly pilot: Pilot }
-  | { readonly kind: 'awake'; readonly pilot: Pilot; readonly run: Run }
+  | { readonly kind: 'copy'; readonly pilot: EngineState }
+  | { readonly kind: 'awake'; readonly pilot: EngineState; readonly run: Run }
 
 /** The run and the hosts at one moment. */
-export interface Moment<W = World> {
-  readonly pilot: Pilot
+export interface SearchState<W = World> {
+  readonly pilot: EngineState
   readonly world: W
 }
 
@@ -36,7 +36,7 @@ export const saidOf = (run: Run, says: string) =>
 
 /** The step from one moment to another, as a law sees it. */
 export interface Move<W = World> extends Pick<Label, 'needs'> {
-  readonly to: Moment<W>
+  readonly to: SearchState<W>
   /** The run that changes the world, if one does; its approvals count. */
-  readonly by: Pilot | null
+  readonly by: EngineState | null
 }

@@ -1,7 +1,7 @@
 import { toldTo } from './events.ts'
 import type { Changes, Hosts, Step, WorldId } from './hosts.ts'
 import { type Label, labelOf, type Second, saidOf } from './move.ts'
-import type { Pilot, Pilots } from './pilot.ts'
+import type { EngineState, Pilots } from './pilot.ts'
 import type { Subject } from './subject.ts'
 import type { Run } from './world.ts'
 
@@ -11,7 +11,7 @@ export type Beside = 'hosts' | 'otherRun'
 /** The run and a possible second one. Each pair exists once in a search. */
 export interface Runs {
   readonly id: number
-  readonly pilot: Pilot
+  readonly pilot: EngineState
   readonly second: Second | null
   /** Those of the two that are at work; null until a moment of the pair is examined. */
   active: readonly Active[] | null
@@ -19,11 +19,11 @@ export interface Runs {
 
 /** What one run of a pair can do, whatever the hosts are like. */
 interface Active {
-  readonly pilot: Pilot
+  readonly pilot: EngineState
   readonly run: Run
   readonly step: Step | null
   /** The pair in which this run has moved on. */
-  readonly put: (to: Pilot) => Runs
+  readonly put: (to: EngineState) => Runs
   /** Its reactions where its step may end well, and where the step must fail; computed when first needed. */
   readonly reactions: (readonly Reaction[] | undefined)[]
 }
@@ -35,12 +35,18 @@ interface Reaction {
 }
 
 /** Takes one move: its label, its target, and the run that changes the world, if one does. */
-export type Visit = (label: Label, runs: Runs, world: WorldId, by: Pilot | null) => void
+export type Visit = (label: Label, runs: Runs, world: WorldId, by: EngineState | null) => void
 
 const copies = labelOf('another workstation has the journal up to here', false)
 const takesOver = labelOf('the other workstation takes the run over, with the journal it has', false)
 
-function visitChanges({ labels, from }: Changes, runs: Runs, world: WorldId, by: Pilot | null, visit: Visit) {
+function visitChanges(
+  { labels, from }: Changes,
+  runs: Runs,
+  world: WorldId,
+  by: EngineState | null,
+  visit: Visit,
+) {
   const changes = from(world)
   for (let i = 0; i < changes.length; i += 2)
     visit(labels[changes[i] as number] as Label, runs, changes[i + 1] as WorldId, by)
@@ -74,7 +80,7 @@ export class Moves<W> {
     if (this.#beside === 'hosts') this.#ofTakeover(runs, world, visit)
   }
 
-  #pair(pilot: Pilot, second: Second | null): Runs {
+  #pair(pilot: EngineState, second: Second | null): Runs {
     const beside =
       second === null
         ? 0
@@ -85,7 +91,7 @@ export class Moves<W> {
   }
 
   #activeIn({ pilot, second }: Runs): Active[] {
-    const active = (one: Pilot, run: Run, put: Active['put']): Active => {
+    const active = (one: EngineState, run: Run, put: Active['put']): Active => {
       const step = one.view.work === null ? null : this.#hosts.step(one.view.work, run)
       return { pilot: one, run, step, put, reactions: [undefined, undefined] }
     }

@@ -11,7 +11,7 @@ import {
 } from '../decider.ts'
 
 /** A run with its machine's memory, and the rightful approvals, which the search notes itself. */
-export interface Pilot {
+export interface EngineState {
   readonly id: number
   readonly snapshot: Snapshot
   readonly view: StateView
@@ -20,7 +20,7 @@ export interface Pilot {
   /** Gates that were approved for the shown evidence in this attempt. */
   readonly approved: readonly string[]
   /** The result of each event, computed once. */
-  readonly moves: Map<string, Pilot>
+  readonly moves: Map<string, EngineState>
 }
 
 /** The parts of a subject that decide the course of a run, whatever its hosts are like. */
@@ -42,22 +42,22 @@ const nobody = { shown: [], approved: [] } as const
 /** Every reachable state of the real machine, found by sending it events; the search has no copy of the table. */
 export class Pilots {
   readonly #subject: Guided
-  readonly #known = new Map<string, Pilot>()
+  readonly #known = new Map<string, EngineState>()
 
   constructor(subject: Guided) {
     this.#subject = subject
   }
 
-  get all(): IterableIterator<Pilot> {
+  get all(): IterableIterator<EngineState> {
     return this.#known.values()
   }
 
-  begin(): Pilot {
+  begin(): EngineState {
     return this.#meet(begin({ chain, source: 'node-1', nodes: 5 }, this.#subject.machine), nobody)
   }
 
   /** The pilot after the event; the same one when the machine ignores the event. */
-  move(from: Pilot, name: string, event: RunEvent): Pilot {
+  move(from: EngineState, name: string, event: RunEvent): EngineState {
     const known = from.moves.get(name)
     if (known !== undefined) return known
     const to = ignores(from.snapshot, event) ? from : this.#take(from, event)
@@ -65,17 +65,17 @@ export class Pilots {
     return to
   }
 
-  #take(from: Pilot, event: RunEvent): Pilot {
+  #take(from: EngineState, event: RunEvent): EngineState {
     const snapshot = advance(from.snapshot, event)
     return this.#meet(snapshot, this.#noted(from, event, viewOf(snapshot)))
   }
 
-  #meet(snapshot: Snapshot, notes: Pick<Pilot, 'shown' | 'approved'>): Pilot {
+  #meet(snapshot: Snapshot, notes: Pick<EngineState, 'shown' | 'approved'>): EngineState {
     const view = viewOf(snapshot)
     const key = `${view.path} ${this.#remembered(snapshot)} ${notes.shown.join()} ${notes.approved.join()}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
-    const pilot = { id: this.#known.size, snapshot, view, ...notes, moves: new Map<string, Pilot>() }
+    const pilot = { id: this.#known.size, snapshot, view, ...notes, moves: new Map<string, EngineState>() }
     this.#known.set(key, pilot)
     return pilot
   }
@@ -86,7 +86,7 @@ export class Pilots {
   }
 
   /** The search's own notes of shown and approved gates after an event. */
-  #noted(from: Pilot, event: RunEvent, to: StateView): Pick<Pilot, 'shown' | 'approved'> {
+  #noted(from: EngineState, event: RunEvent, to: StateView): Pick<EngineState, 'shown' | 'approved'> {
     const stays = to.path === from.view.path && event.type !== 'RESUME'
     const gateEvidence = event.type === 'STEP_DONE' && event.step === from.view.work ? from.view.gate : null
     const shown = stays ? including(from.shown, gateEvidence) : []
@@ -101,7 +101,7 @@ const including = (list: readonly string[], gate: string | null) =>
   gate === null || list.includes(gate) ? list : [...list, gate].sort()
 
 /** An approval is right when it names this chain, its own gate, and the evidence that the gate shows. */
-export function isRight({ view, shown }: Pilot, event: MachineEvent & { type: 'APPROVE' }): boolean {
+export function isRight({ view, shown }: EngineState, event: MachineEvent & { type: 'APPROVE' }): boolean {
   return (
     view.gate === event.gate &&
     shown.includes(event.gate) &&

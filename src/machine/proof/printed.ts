@@ -1,6 +1,6 @@
 // The law of the printed commands: with a minority of the hosts lost for good, they lead from every state to an end.
 import { abortCompletes, type HostNeeds, type Left, sparesLost, type WayOut, wayOut } from '../way-out.ts'
-import type { Pilot } from './pilot.ts'
+import type { EngineState } from './pilot.ts'
 import type { NoWay } from './ways.ts'
 
 export interface Printing {
@@ -17,7 +17,7 @@ const losses: readonly (readonly [words: string, left: Left])[] = [
 ]
 
 /** The first state for each kind of loss from which the commands end no run. `pilots` come from a complete search. */
-export function printedDeadEnds(pilots: readonly Pilot[], printing: Printing): NoWay[] {
+export function printedDeadEnds(pilots: readonly EngineState[], printing: Printing): NoWay[] {
   const mayFail = pilots.filter(
     ({ view }) => view.work !== null && !view.tags.has('untouched') && !view.tags.has('unsafe'),
   )
@@ -45,7 +45,7 @@ class Operator {
   }
 
   /** True when a run that has failed here can end. A recovery ends every run, and its own search loses hosts. */
-  leavesFrom(pilot: Pilot): boolean {
+  leavesFrom(pilot: EngineState): boolean {
     const { needs, prints = wayOut } = this.#printing
     const way = prints(needs, pilot.snapshot, this.#left)
     this.story.push(`${pilot.view.work} fails, and evha prints ${way === null ? 'no command' : `\`${way}\``}`)
@@ -53,7 +53,7 @@ class Operator {
     return way === 'recover --lost' || this.#drives(after(pilot, 'RESUME'), way)
   }
 
-  #drives(pilot: Pilot, way: WayOut): boolean {
+  #drives(pilot: EngineState, way: WayOut): boolean {
     const { final, work, gate, phase, tags } = pilot.view
     if (final) return true
     const key = `${pilot.id} ${way}`
@@ -82,4 +82,4 @@ class Operator {
   }
 }
 
-const after = (pilot: Pilot, event: string): Pilot => pilot.moves.get(event) ?? pilot
+const after = (pilot: EngineState, event: string): EngineState => pilot.moves.get(event) ?? pilot

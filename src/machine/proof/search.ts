@@ -2,7 +2,7 @@ import { Hosts, type WorldId } from './hosts.ts'
 import { Moments } from './moments.ts'
 import type { Label } from './move.ts'
 import { type Beside, Moves, type Runs, type Visit } from './moves.ts'
-import type { Pilot, Pilots } from './pilot.ts'
+import type { EngineState, Pilots } from './pilot.ts'
 import type { Subject } from './subject.ts'
 import type { Size } from './world.ts'
 
@@ -31,7 +31,7 @@ export interface Searched<W> {
 const momentsMax = 2_000_000
 
 /** Contradicting evidence, a height signed twice, or a rollback that cannot see everything. */
-const asksHuman = ({ view }: Pilot) => view.tags.has('unsafe') || view.gate === 'unseen'
+const asksHuman = ({ view }: EngineState) => view.tags.has('unsafe') || view.gate === 'unseen'
 
 /**
  * Searches everything that can happen, breadth first, so that the first way to a moment is the shortest. It stops after
@@ -43,13 +43,13 @@ export function search<W>(subject: Subject<W>, pilots: Pilots, size: Size, besid
   const moments = new Moments(hosts.worlds)
   const broken = new Map<string, Broken>()
   /** Moves that need a human; they are followed only after everything that happens without them. */
-  const asking: { at: number; label: Label; runs: Runs; world: WorldId; by: Pilot | null }[] = []
+  const asking: { at: number; label: Label; runs: Runs; world: WorldId; by: EngineState | null }[] = []
   let isAsked = false
   let examined = 0
   let at = moments.reach(moves.start(), hosts.idOf(subject.start), -1, '')
   let from = moments.at(at)
   // The laws keep no move, so one object serves for all of them.
-  const move = { to: { ...from }, by: null as Pilot | null, needs: null as string | null }
+  const move = { to: { ...from }, by: null as EngineState | null, needs: null as string | null }
 
   const follow: Visit = (label, runs, world, by) => {
     if (!isAsked && runs.pilot !== from.pilot && asksHuman(runs.pilot)) {

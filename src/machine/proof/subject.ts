@@ -1,7 +1,7 @@
 import type { Effect } from './effect.ts'
 import type { Law } from './laws.ts'
 import type { Actor } from './migration/actors.ts'
-import type { Moment } from './move.ts'
+import type { SearchState } from './move.ts'
 import type { Guided } from './pilot.ts'
 import type { Size, World } from './world.ts'
 
@@ -19,7 +19,7 @@ export interface Subject<W = World> extends Guided {
   /** The name of the outcome that is the run's goal. */
   readonly goal: string
   /** From which moments a way to the goal must exist, and the error without one. */
-  readonly owes: { readonly says: string; readonly goal: (moment: Moment<W>) => boolean }
+  readonly owes: { readonly says: string; readonly goal: (moment: SearchState<W>) => boolean }
   /** True while a node signs blocks. */
   readonly produces: (world: W, size: Size) => boolean
   /** The procedure has no dead-man switch: without a workstation the chain stays down, and its gate says so. */

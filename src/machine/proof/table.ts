@@ -1,6 +1,6 @@
 import { ignores, type RunMachine } from '../decider.ts'
 import { type Edge, edges, type StateRow, stateFacts, stateRow, stateRows } from '../graph.ts'
-import { approval, isRight, type Pilot } from './pilot.ts'
+import { approval, type EngineState, isRight } from './pilot.ts'
 
 /** An edge that needs no approval of its gate. */
 export interface Ungated {
@@ -29,7 +29,7 @@ const wrongs = [
 ] as const
 
 /** Approvals that the machine accepted although the search calls them wrong, in every reachable state. */
-export function wrongApprovals(machine: RunMachine, pilots: Iterable<Pilot>): Ungated[] {
+export function wrongApprovals(machine: RunMachine, pilots: Iterable<EngineState>): Ungated[] {
   const gates = stateRows(machine).flatMap(({ gate }) => gate ?? [])
   return [...pilots].flatMap((pilot) =>
     gates.flatMap((gate) =>
@@ -47,7 +47,7 @@ export function wrongApprovals(machine: RunMachine, pilots: Iterable<Pilot>): Un
 export function unreachable(
   machine: RunMachine,
   all: readonly Edge[],
-  pilots: Iterable<Pilot>,
+  pilots: Iterable<EngineState>,
   whole: boolean,
 ): string[] {
   const entered = new Set(all.filter(({ from, to }) => to !== from).map(({ to }) => to))
@@ -59,7 +59,7 @@ export function unreachable(
 }
 
 /** Events that may reach a state, by the runner's rules, and for which it has no edge. */
-export function unhandled(machine: RunMachine, pilots: Iterable<Pilot>): string[] {
+export function unhandled(machine: RunMachine, pilots: Iterable<EngineState>): string[] {
   const all = edges(machine)
   const has = (from: string, event: string) => all.some((edge) => edge.from === from && edge.event === event)
   const met = new Set([...pilots].map(({ view }) => view.path))
@@ -85,7 +85,7 @@ const heedsWatch = ({ tags, standing }: StateRow) =>
 /** Steps without a stated effect on the hosts, which the search would miss. */
 export function withoutEffect(
   { effects }: { readonly effects: Readonly<Record<string, unknown>> },
-  pilots: Iterable<Pilot>,
+  pilots: Iterable<EngineState>,
 ): string[] {
   const asked = new Set([...pilots].flatMap(({ view }) => (view.work === null ? [] : [view.work])))
   return [...asked].filter((step) => effects[step] === undefined)

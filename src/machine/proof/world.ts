@@ -38,7 +38,7 @@ export interface World {
   readonly warm: number
   /** How many peers have a durable permit. */
   readonly durable: number
-  /** How many peers a rollback has stopped with an armed keeper; when evha is silent, they become members again. */
+  /** How many peers a rollback has stopped, and whose dead-man switches would start them again. */
   readonly kept: number
   /** The final pass came after the last block. */
   readonly synced: boolean
@@ -90,7 +90,7 @@ export const untouched: World = {
   committed: false,
 }
 
-/** How many members run Raft, or would after a power cycle, a manual start, or through their keeper. */
+/** How many members run Raft, or would after a power cycle, a manual start, or through their dead-man switch. */
 export const mayRunRaft = (world: World): number =>
   world.lingering + world.warm + world.durable + world.kept + (sourceMayJoin(world) ? 1 : 0)
 

@@ -102,12 +102,12 @@ function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Chan
   if (fix === undefined) return []
   const on = reached.find(({ spec }) => spec.name === host)
   const commands = fix.commands.map((argv) => renderRedacted(changes('', argv)))
-  const apply = async () => (on === undefined ? `evha is not logged in to ${host}` : whyNotDone(on, fix))
+  const apply = async () => (on === undefined ? `evha is not logged in to ${host}` : applyFix(on, fix))
   return [{ host, what, commands, undo: fix.undo, apply }]
 }
 
 /** Runs one fix up to its first failure; null when all of it succeeded. */
-async function whyNotDone({ remote }: Host, { commands, stdin }: Fix): Promise<string | null> {
+async function applyFix({ remote }: Host, { commands, stdin }: Fix): Promise<string | null> {
   for (const [k, argv] of commands.entries()) {
     // A fix may install a package.
     const options = { timeoutMs: 180_000, ...(stdin === undefined || k > 0 ? {} : { stdin }) }

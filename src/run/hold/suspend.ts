@@ -73,12 +73,12 @@ export async function refuseSuperseded(
   const epoch = epochOf(journal.records)
   const there = await Promise.all(hosts.map(runsOn))
   for (const run of new Set(there.flat().filter(isOther))) {
-    const keepers = hosts.filter((_, k) => there[k]?.includes(run))
+    const holders = hosts.filter((_, k) => there[k]?.includes(run))
     const ageMs = nowMs - Date.parse(journal.header.at)
-    const isYounger = (await Promise.all(keepers.map((host) => copyAgeMs(run, host)))).some(
+    const isYounger = (await Promise.all(holders.map((host) => copyAgeMs(run, host)))).some(
       (ms) => ms + ageErrorMs < ageMs,
     )
-    for (const copy of await readRunCopies(run, keepers)) {
+    for (const copy of await readRunCopies(run, holders)) {
       if (copy.kind !== 'whole') continue
       const { records } = copy.content
       // A run's id has the time of its workstation, which may be behind. The hosts count the epochs, but a recovery may

@@ -1,5 +1,5 @@
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
-import { beatAnswers, extendDeadline, keyOf } from '../../host/dead-man/commands.ts'
+import { beatAnswers, extendDeadline, fencingToken } from '../../host/dead-man/commands.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Host } from '../../step/step.ts'
@@ -114,7 +114,7 @@ export class DeadMen {
     })
     const { source, window } = this.#runbook
     const facts = context.facts as Partial<MigrationFacts>
-    const key = keyOf({ run: this.#run, attempt, epoch: 0, facts })
+    const key = fencingToken({ run: this.#run, attempt, epoch: 0, facts })
     const listeners = this.#hosts.map(({ spec, remote }) => ({
       remote,
       command: extendDeadline(spec, key, window.deadManSeconds),

@@ -29,7 +29,7 @@ import type { RemoteOps } from '../../../src/step/remote-ops.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
 import { watchScript } from '../../../src/steps/migrate/cutover/dead-man.ts'
 import { storeLockDir } from '../../../src/steps/migrate/cutover/store-lock.ts'
-import { keeperScript } from '../../../src/steps/migrate/rollback/keeper.ts'
+import { rollbackSwitchScript } from '../../../src/steps/migrate/rollback/dead-man-switch.ts'
 import { locally, nodeIn, scratch } from '../locally.ts'
 
 export const key = { run: 'demo-20260101T000000-aaaa', attempt: 1, epoch: 1 }
@@ -156,7 +156,7 @@ export class Ground {
   /** Armed like in a rollback, which leaves the decision as it is. The deadline has passed. */
   keep(as: 'source' | 'peer'): void {
     const armed = this.run(
-      armDeadMan(this.spec, key, 0, keeperScript(this.context(as === 'source'), this.host, key)),
+      armDeadMan(this.spec, key, 0, rollbackSwitchScript(this.context(as === 'source'), this.host, key)),
     )
     expect(armed.code, armed.stderr).toBe(0)
     rmSync(join(this.dir, 'asked'))

@@ -88,34 +88,34 @@ export const deadManMutants: readonly Mutant[] = [
     'the dead-man of node-1 releases the store lock and gives key and permit for single mode back',
   ],
   [
-    'the end of the keepers before a single sequencer starts',
+    'the end of the dead-man switches before a single sequencer starts',
     takingBack((world) => ({ ...world, kept: 0 })),
     'returnAfterCommit',
     'the decision file goes from "committed" to "returned"',
   ],
   [
-    'the look for a keeper of node-1 that has begun to act',
+    'the look for a dead-man switch of node-1 that has begun to act',
     takingBack((world) => ({ ...world, joining: false })),
     'quorumBeforeCommit',
     'the dead-man of node-1 gives it the Raft permit',
   ],
   [
-    'the quorum that the keepers are until the commit is taken back',
+    'the quorum that the dead-man switches are until the commit is taken back',
     withEffects({
       moveRaftDirs: acting(migrate.effects.moveRaftDirs, (act) =>
-        act.says.startsWith('the keeper of a peer is ended')
+        act.says.startsWith('the dead-man switch of a peer is ended')
           ? whatever(act, (world) => (world.kept > 0 ? after(world, { kept: world.kept - 1 }) : null))
           : act,
       ),
     }),
     'standstill',
-    'the keeper of a peer is ended',
+    'the dead-man switch of a peer is ended',
   ],
   [
-    'the keepers of a rollback',
+    'the dead-man switches of a rollback',
     withEffects({
       stopAll: acting(migrate.effects.stopAll, (act) =>
-        act.says.startsWith('a peer is stopped, and its keeper')
+        act.says.startsWith('a peer is stopped, and its dead-man switch')
           ? whatever(act, (world) =>
               world.durable > 0 ? after(world, { durable: world.durable - 1 }) : null,
             )

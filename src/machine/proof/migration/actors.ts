@@ -72,7 +72,7 @@ const deadMen: Actor = {
         after(world, { armed: false }),
       ),
     ),
-    byItself('the keeper of a peer makes it a member again', (world) =>
+    byItself('the dead-man switch of a peer makes it a member again', (world) =>
       given(world.kept > 0, () => after(world, { kept: world.kept - 1, durable: world.durable + 1 })),
     ),
     byItself('the dead-man of a peer takes its permit and kills its Raft process', (world) =>

@@ -54,14 +54,14 @@ const takenBack = ({ decision, decisionOf }: World, { run }: Scene) =>
   decision === 'returned' && decisionOf === run
 
 /** Brings the chain back if evha is lost. It is armed before anything is stopped, and again after a later start. */
-const armsKeeper: Act = act('the dead-man of node-1 is armed for the rollback', (world, scene) =>
+const armsSwitch: Act = act('the dead-man of node-1 is armed for the rollback', (world, scene) =>
   given(!waits(world) && !world.stale && (stands(world, scene) || takenBack(world, scene)), () =>
     after(world, { armed: true, returning: false, joining: false }),
   ),
 )
 
 /** The same on a peer, which also loses its permit. */
-const holdsPeer: Act = act('a peer is stopped, and its keeper is armed', (world, scene) =>
+const holdsPeer: Act = act('a peer is stopped, and its dead-man switch is armed', (world, scene) =>
   stands(world, scene)
     ? (['warm', 'durable', 'lingering'] as const)
         .filter((kind) => world[kind] > 0)
@@ -87,7 +87,7 @@ const whileArmed = ({ says, to }: Act): Act =>
  * one change here, because the dead-man restores whatever they leave, and the search takes half as long.
  */
 const holds = [
-  armsKeeper,
+  armsSwitch,
   holdsPeer,
   endsPeer,
   whileArmed(
@@ -101,7 +101,7 @@ const holds = [
 
 const peersMayRun = ({ lingering, warm, durable, kept }: World) => lingering + warm + durable + kept
 
-/** Fewer than a quorum run Raft; members that a keeper would start again do not count. */
+/** Fewer than a quorum run Raft; members that a dead-man switch would start again do not count. */
 const isDown = ({ lingering, warm, durable, process }: World, { quorum }: Scene) =>
   lingering + warm + durable < quorum && process === 'none'
 
@@ -237,7 +237,7 @@ const rollback = {
       ...holds.map(({ says, to }) =>
         act(says, (world, scene) => (stands(world, scene) ? to(world, scene) : [])),
       ),
-      act('the keeper of a peer is ended, and had not acted', (world, scene) =>
+      act('the dead-man switch of a peer is ended, and had not acted', (world, scene) =>
         given(stands(world, scene) && world.kept > 0 && peersMayRun(world) >= scene.quorum, () =>
           after(world, { kept: world.kept - 1 }),
         ),

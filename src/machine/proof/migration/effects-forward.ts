@@ -56,7 +56,7 @@ export const forward = {
       act('a peer at rest loses a Raft permit that was left over', (world) =>
         given(world.lingering > 0, () => after(world, { lingering: world.lingering - 1 })),
       ),
-      act('a peer at rest loses a keeper that was left over', (world) =>
+      act('a peer at rest loses a dead-man switch that was left over', (world) =>
         given(world.kept > 0, () => after(world, { kept: world.kept - 1 })),
       ),
     ],

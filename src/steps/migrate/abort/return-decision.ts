@@ -1,6 +1,6 @@
 import { onReachable } from '../../../cluster/reach.ts'
 import { stopForGood } from '../../../cluster/stop.ts'
-import { endDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { endDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { changeDecision, parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { contradiction, runOk } from '../../../step/run-command.ts'
 import { done, notYet } from '../../../step/step.ts'
@@ -51,7 +51,7 @@ export const returnDecision: MigrationStep<'returnDecision'> = {
   apply: async (context) => {
     const { source } = context
     const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
-    const key = keyOf(context)
+    const key = fencingToken(context)
     const ours = stands?.run === key.run && stands.attempt === key.attempt
     if (ours && stands.decision === 'open')
       // A commit may win at this very moment; `verify` reads the decision.
@@ -61,7 +61,7 @@ export const returnDecision: MigrationStep<'returnDecision'> = {
   verify: async (context) => {
     const { source } = context
     const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
-    const key = keyOf(context)
+    const key = fencingToken(context)
     if (stands === null || stands.decision === 'returned') return done({ decision: 'returned' })
     if (stands.run !== key.run)
       throw contradiction(`${source.spec.name}: the decision file belongs to the run ${stands.run}`)

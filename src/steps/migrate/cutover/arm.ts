@@ -1,6 +1,6 @@
 import { pauseSubmissions } from '../../../chain/da/before-stop.ts'
 import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
-import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../../host/dead-man/commands.ts'
+import { armDeadMan, extendDeadline, fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
 import {
   changeDecision,
   parseDecision,
@@ -32,7 +32,7 @@ export const arm: MigrationStep<'arm'> = {
   verify: async (context, measured) => {
     const { source } = context
     const recorded = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
-    const key = keyOf(context)
+    const key = fencingToken(context)
     if (recorded?.decision !== 'open' || recorded.run !== key.run || recorded.attempt !== key.attempt)
       return notYet(`${source.spec.name}: the decision file is not open for this attempt`)
     const unarmed = await unarmedHosts(context)
@@ -74,7 +74,7 @@ async function openDecision(context: MigrationContext): Promise<void> {
   const { source } = context
   // If this attempt has gone back already, it stays so: the process that did it may still be at work.
   const before = ['absent', 'other:returned']
-  const key = keyOf(context)
+  const key = fencingToken(context)
   await runOk(context, source, readyDecision(source.spec, 'returned', key))
   const written = await source.remote.run(changeDecision(source.spec, before, 'open', key), context.signal)
   if (written.kind !== 'finished' || written.exitCode === 0) return
@@ -90,7 +90,7 @@ async function openDecision(context: MigrationContext): Promise<void> {
 }
 
 async function armSwitches(context: MigrationContext): Promise<void> {
-  const key = keyOf(context)
+  const key = fencingToken(context)
   const { deadManSeconds } = context.runbook.window
   await onEach(context.nodes, async (host) => {
     const watch = watchScript(context, host, key)
@@ -104,7 +104,8 @@ async function armSwitches(context: MigrationContext): Promise<void> {
 async function unarmedHosts(context: MigrationContext): Promise<string[]> {
   const armed = await onEach(
     context.nodes,
-    async (host) => (await runCommand(context, host, readArmed(host.spec, keyOf(context)))).exitCode === 0,
+    async (host) =>
+      (await runCommand(context, host, readArmed(host.spec, fencingToken(context)))).exitCode === 0,
   )
   return Object.keys(armed).filter((name) => armed[name] !== true)
 }

@@ -1,5 +1,5 @@
 import type { Decision } from '../../../base/names.ts'
-import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { disarmDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { commitDecision, sourceChanged } from '../../../host/fence/commit-decision.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { onEach, runCommand, runOk, stuck } from '../../../step/run-command.ts'
@@ -64,7 +64,9 @@ async function ensureRecentRound(context: MigrationContext): Promise<number> {
  */
 function disarmWarm(context: MigrationContext): Promise<Record<string, string>> {
   const warm = hostsNamed(context, fact(context, 'warmPeers').warm)
-  return onEach(warm, (peer) => runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')))
+  return onEach(warm, (peer) =>
+    runOk(context, peer, disarmDeadMan(peer.spec, fencingToken(context), 'member')),
+  )
 }
 
 function refuseFiredSwitches(said: Readonly<Record<string, string>>): void {
@@ -85,12 +87,12 @@ async function commitOrThrow(context: MigrationContext): Promise<Decision | unde
 function sendCommit(context: MigrationContext) {
   const { source } = context
   const bootId = fact(context, 'arm').bootIds[source.spec.name] ?? ''
-  return runCommand(context, source, commitDecision(source.spec, bootId, keyOf(context)))
+  return runCommand(context, source, commitDecision(source.spec, bootId, fencingToken(context)))
 }
 
 async function verifyDecision(context: MigrationContext): ReturnType<MigrationStep<'decide'>['verify']> {
   const recorded = parseDecision(await runOk(context, context.source, readDecisionFile(context.source.spec)))
-  const key = keyOf(context)
+  const key = fencingToken(context)
   if (recorded === null || recorded.run !== key.run || recorded.attempt !== key.attempt)
     return notYet(`${context.source.spec.name}: the decision file is not about this attempt`)
   return done({ decision: recorded.decision })

@@ -1,6 +1,6 @@
 import { headOf } from '../../../chain/head.ts'
 import { refuseChanged } from '../../../check/preflight/starts/changes.ts'
-import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
 import { takePermit } from '../../../host/fence/permits.ts'
 import { fileExists } from '../../../host/files/swap.ts'
@@ -31,8 +31,8 @@ export const fence: MigrationStep<'fence'> = {
   apply: async (context) => {
     const { source } = context
     const { spec } = source
-    await runOk(context, source, whileArmed(spec, keyOf(context), takePermit(spec, 'single')))
-    await runOk(context, source, whileArmed(spec, keyOf(context), setKeyAside(spec)))
+    await runOk(context, source, whileArmed(spec, fencingToken(context), takePermit(spec, 'single')))
+    await runOk(context, source, whileArmed(spec, fencingToken(context), setKeyAside(spec)))
     return undefined
   },
   verify: async (context) => {

@@ -1,7 +1,7 @@
 import { lastProduced } from '../../../chain/blocks.ts'
 import { heightQuestion } from '../../../chain/offline-height.ts'
 import { queuedTransactions, surveyStore } from '../../../chain/queue.ts'
-import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import type { Stores } from '../../../host/listing/listed-stores.ts'
 import { eventsIn } from '../../../host/systemd/log.ts'
 import { stopAndRecordArgv, stopLinesMax } from '../../../host/systemd/stop-record.ts'
@@ -80,7 +80,7 @@ const stopTimeoutMs = 45_000
 /** One job on the host stops the node, and then holds the lock of its store. */
 function stopAndLock(context: MigrationContext, question: readonly string[]): Promise<void> {
   const { source, run, attempt, ops } = context
-  const asks = ops.shellText(whileArmed(source.spec, keyOf(context), askToStop(source.spec.unit)).argv)
+  const asks = ops.shellText(whileArmed(source.spec, fencingToken(context), askToStop(source.spec.unit)).argv)
   return ops.startDetached(source.remote, {
     first: {
       argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),

@@ -2,7 +2,7 @@ import { offlineHeight } from '../../../chain/offline-height.ts'
 import { type Queued, queuedTransactions } from '../../../chain/queue.ts'
 import { begin, seenUp } from '../../../cluster/start.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
-import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { disarmDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { storeTree } from '../../../host/files/tree.ts'
 import { syncStore } from '../../../host/transfer/store.ts'
 import type { NodeStart } from '../../../step/facts.ts'
@@ -84,7 +84,7 @@ const prepareDecision = (context: MigrationContext) =>
     onEach(context.nodes, (host) => runOk(context, host, syncStore(storeTree(host.spec)))),
     // Nothing runs on the others before the decision, and one of them starts right after it.
     onEach(idlePeers(context), (peer) =>
-      runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
+      runOk(context, peer, disarmDeadMan(peer.spec, fencingToken(context), 'nothing')),
     ),
     confirmLastHeight(context, idlePeers(context)),
   ])

@@ -45,10 +45,7 @@ export const stopAll: MigrationStep<'stopAll'> = {
   keepsJournal: 'first',
 }
 
-/**
- * Stops, fences and disables so many members that no quorum can form, not even after a reboot, unless their keepers
- * act.
- */
+/** Stops, fences and disables so many members that only their dead-man switches can bring a quorum back. */
 export const forbidRaft: MigrationStep<'forbidRaft'> = {
   name: 'forbidRaft',
   plan: (context) => [
@@ -62,7 +59,7 @@ export const forbidRaft: MigrationStep<'forbidRaft'> = {
     return undefined
   },
   verify: async (context) => {
-    const inspected = await inspectForbidden(context, 'keepers may stand')
+    const inspected = await inspectForbidden(context, 'may be armed')
     if (!inspected.done) return inspected
     const { source } = context
     if (await fileExists(context, source, fencedFile(source.spec)))
@@ -79,11 +76,11 @@ export const forbidRaft: MigrationStep<'forbidRaft'> = {
 /** Counts the forbidden members; the source must be among them. */
 async function inspectForbidden(
   context: MigrationContext,
-  keepers: Keepers,
+  switches: ArmedSwitches,
 ): Promise<Verdict<MigrationFacts['forbidRaft']>> {
   const forbidden: string[] = []
   await onReachable(context, context.nodes, async (host) => {
-    if (await isForbidden(context, host, keepers)) forbidden.push(host.spec.name)
+    if (await isForbidden(context, host, switches)) forbidden.push(host.spec.name)
   })
   if (forbidden.length < membersToForbid(context))
     return notYet(
@@ -94,33 +91,31 @@ async function inspectForbidden(
   return done({ forbidden: forbidden.sort() })
 }
 
-/**
- * Whether a member whose keeper would restart it counts as forbidden. It does not when a single sequencer may start.
- */
-type Keepers = 'keepers may stand' | 'no keeper'
+/** Before a single sequencer starts, a member counts as forbidden only if its dead-man switch is disarmed. */
+type ArmedSwitches = 'may be armed' | 'disarmed'
 
 /** n - q + 1, which leaves fewer than a quorum. */
 const membersToForbid = ({ nodes, quorum }: Pick<MigrationContext, 'nodes' | 'quorum'>) =>
   nodes.length - quorum + 1
 
-async function isForbidden(context: MigrationContext, host: Host, keepers: Keepers): Promise<boolean> {
+async function isForbidden(context: MigrationContext, host: Host, switches: ArmedSwitches): Promise<boolean> {
   const { permits, unit } = await inspectHostState(context, host)
   if (permits.includes('raft')) return false
-  // The source's keeper follows the decision.
-  if (keepers === 'no keeper' && host !== context.source)
+  // The source's dead-man switch follows the decision.
+  if (switches === 'disarmed' && host !== context.source)
     if (await fileExists(context, host, deadManFiles(host.spec).armed)) return false
   // With this permit the source already continues alone, so it may be enabled and run.
   return permits.includes('single') || (!isUp(unit) && unit.unitFileState !== 'enabled')
 }
 
-/** Before stores are read: no member runs, and only its keeper could start one. */
-export const mustBeHeld = (context: MigrationContext) => mustBe(context, 'keepers may stand')
+/** Before stores are read: no member runs, and only its dead-man switch could start one. */
+export const mustBeHeld = (context: MigrationContext) => mustBe(context, 'may be armed')
 
-/** Before a single sequencer starts: neither a reboot nor a keeper can bring the cluster back. */
-export const mustBeForbidden = (context: MigrationContext) => mustBe(context, 'no keeper')
+/** Before a single sequencer starts: neither a reboot nor a dead-man switch can bring the cluster back. */
+export const mustBeForbidden = (context: MigrationContext) => mustBe(context, 'disarmed')
 
-async function mustBe(context: MigrationContext, keepers: Keepers): Promise<void> {
+async function mustBe(context: MigrationContext, switches: ArmedSwitches): Promise<void> {
   if (context.dryRun) return
-  const verdict = await inspectForbidden(context, keepers)
+  const verdict = await inspectForbidden(context, switches)
   if (!verdict.done) throw stuck(verdict.why)
 }

@@ -4,7 +4,7 @@ import { heightOf } from '../../../chain/head.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { type InTurn, leaderFirst } from '../../../cluster/single/leader-first.ts'
 import { orSilent } from '../../../cluster/single/unseen.ts'
-import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { setKeyAside } from '../../../host/fence/key-aside.ts'
 import { takePermit } from '../../../host/fence/permits.ts'
@@ -18,7 +18,7 @@ import { holdAndSeal } from '../../../traffic/intake.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { filesOf } from '../tried-files.ts'
-import { armKeeper, inspectKeeper } from './keeper.ts'
+import { armSwitch, inspectSwitch } from './dead-man-switch.ts'
 import { sourceLevelAtStop } from './source-reads-da.ts'
 
 /** A node ends within seconds of its signal; one that does not is killed. */
@@ -26,21 +26,20 @@ const stopTimeoutMs = 20_000
 const killTimeoutMs = 10_000
 
 /**
- * Stops every node that answers and forbids it to run Raft. The keeper of each is armed first, of all before the first one is
- * stopped, and what stops a member is done only while its keeper would start it again. Safe to repeat: whatever came up since is
- * held down once more. Throws where the hosts have gone on with the cluster; once the stores are `ranked` one host is enough for
- * that, as blocks may have been made since.
+ * Stops every node that answers, and forbids it to run Raft. All dead-man switches are armed first, and a member is
+ * stopped only while its switch would start it again. Safe to repeat. Throws when the hosts have started the cluster
+ * again. Once the stores are `ranked`, one such host is enough, because blocks may have been made since.
  */
 export async function holdDown(
   context: MigrationContext,
   when: 'first' | 'again' | 'ranked',
 ): Promise<{ readonly unreached: readonly string[] }> {
-  const kept = await armKeepers(context, when === 'ranked' ? 1 : context.quorum)
+  const kept = await armSwitchs(context, when === 'ranked' ? 1 : context.quorum)
   await sealFirst(context, when === 'first')
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
     const careful = (command: Command) =>
-      kept.includes(host) ? whileArmed(spec, keyOf(context), command) : command
+      kept.includes(host) ? whileArmed(spec, fencingToken(context), command) : command
     // A repeated call runs while the chain is down, and mostly finds nothing to do.
     const isHeld = when !== 'first' && isHeldIn(await inspectHostState(context, host))
     if (!isHeld) {
@@ -90,21 +89,21 @@ async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<v
   })
 }
 
-/** Hosts whose keeper is armed now. Throws when so many may have gone on by themselves. */
-async function armKeepers(context: MigrationContext, enough: number): Promise<readonly Host[]> {
+/** Hosts whose dead-man switch is armed now. Throws when so many may have gone on by themselves. */
+async function armSwitchs(context: MigrationContext, enough: number): Promise<readonly Host[]> {
   if (!mayKeep(context)) return []
   const taken = await isTakenBack(context)
   const wanted = taken ? [context.source] : membersOf(context)
-  const states = new Map<Host, Awaited<ReturnType<typeof inspectKeeper>>>()
+  const states = new Map<Host, Awaited<ReturnType<typeof inspectSwitch>>>()
   const { unreached } = await onReachable(context, wanted, async (host) => {
-    states.set(host, await inspectKeeper(context, host))
+    states.set(host, await inspectSwitch(context, host))
   })
   const wentOn = [...states].flatMap(([{ spec }, state]) => (state === 'wentOn' ? [spec.name] : []))
   // One that does not answer may have done the same. So few that they are no quorum have signed nothing.
   if (!taken && wentOn.length > 0 && wentOn.length + unreached.length >= enough)
     throw overtaken(context, wentOn)
   const unarmed = [...states].flatMap(([host, state]) => (state === 'armed' ? [] : [host]))
-  await onReachable(context, unarmed, (host) => armKeeper(context, host))
+  await onReachable(context, unarmed, (host) => armSwitch(context, host))
   return [...states.keys()]
 }
 

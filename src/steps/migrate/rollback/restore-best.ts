@@ -8,7 +8,7 @@ import { done, fact, type Host, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { isSeenTakenBack, isTakenBack } from './hold-down.ts'
 import { freeStores } from './rank-stores.ts'
-import { endPeers, takeBack } from './take-back.ts'
+import { endPeers, revertCommit } from './revert-commit.ts'
 import { askOperator, mustAnswer } from './unseen.ts'
 
 export const restoreBest: MigrationStep<'restoreBest'> = {
@@ -82,7 +82,7 @@ export const moveRaftDirs: MigrationStep<'moveRaftDirs'> = {
   ],
   apply: async (context) => {
     // A silent source may start the cluster again, which needs the peers' Raft directories.
-    if (!(await isSeenTakenBack(context))) await takeBack(context)
+    if (!(await isSeenTakenBack(context))) await revertCommit(context)
     await endPeers(context)
     // A member that does not answer is forbidden to run, or too few of them are left for a quorum.
     await onReachable(context, context.nodes, async (host) => {

@@ -10,7 +10,7 @@ import { clientsBack } from '../../../evm/clients-back.ts'
 import { fitClient, fitRetiredClients } from '../../../evm/fit-client.ts'
 import { removeFullNode } from '../../../evm/warm-up/end.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
-import { endDeadMan, keyOf, removeDeadMan } from '../../../host/dead-man/commands.ts'
+import { endDeadMan, fencingToken, removeDeadMan } from '../../../host/dead-man/commands.ts'
 import { claimLeft, endClaim } from '../../../host/fence/claim.ts'
 import { changeDecision } from '../../../host/fence/decision.ts'
 import { removeMemberFence } from '../../../host/fence/member-fence.ts'
@@ -30,8 +30,8 @@ import { seenUsers } from '../../../traffic/users.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { keepPeerEdits } from '../prepare-again.ts'
 import { filesOf } from '../tried-files.ts'
+import { keepArmed } from './dead-man-switch.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
-import { keepArmed } from './keeper.ts'
 import { goingAlone } from './return-to-single.ts'
 
 const newBlockTimeoutMs = 60_000
@@ -47,7 +47,7 @@ export const startSingle: MigrationStep<'startSingle'> = {
     const { spec } = source
     if (context.dryRun || !(await isUnitUp(context, source))) {
       // The commit is taken back already, unless an earlier evha version began this rollback.
-      await runOk(context, source, changeDecision(spec, ['committed'], 'returned', keyOf(context)))
+      await runOk(context, source, changeDecision(spec, ['committed'], 'returned', fencingToken(context)))
       await keepArmed(context, source)
       await fitClient(context, source, {})
       for (const command of goingAlone(context)) await runOk(context, source, command)

@@ -1,6 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
-import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { disarmDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { endRestoring } from '../../../host/start-files/start-files.ts'
 import { bootId } from '../../../host/systemd/systemd.ts'
 import { runOk, until } from '../../../step/run-command.ts'
@@ -12,12 +12,12 @@ const comesBackTimeoutMs = 60_000
 
 /**
  * The step cannot continue, and waiting may never help, so the operator chooses how to continue. Each way may sign a
- * block twice, so the keepers are ended first and nothing continues by itself.
+ * block twice, so the dead-man switches are ended first and nothing continues by itself.
  */
 export async function askOperator(context: MigrationContext, unseen: readonly Unseen[]): Promise<never> {
   await Promise.all(
     context.nodes.map((host) =>
-      orSilent(() => runOk(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing'))),
+      orSilent(() => runOk(context, host, disarmDeadMan(host.spec, fencingToken(context), 'nothing'))),
     ),
   )
   // The operator's cure may be an edit.

@@ -1,5 +1,5 @@
 import { refuseChanged } from '../../../check/preflight/starts/changes.ts'
-import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../../host/dead-man/commands.ts'
+import { armDeadMan, extendDeadline, fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
 import { onEach, runOk, succeeds } from '../../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../../step/step.ts'
 import { refuseLeaversUp } from '../change.ts'
@@ -19,7 +19,7 @@ export const arm: Step<'arm', ReplaceFacts> = {
   },
   apply: async (context) => {
     const { deadManSeconds } = context.runbook.window
-    const key = keyOf(context)
+    const key = fencingToken(context)
     await runOk(context, context.source, openDecision(context.source, key))
     await onEach(hostsThat(context, 'stays'), async (host) => {
       const watch = replaceWatchScript(context, host, key)
@@ -29,7 +29,7 @@ export const arm: Step<'arm', ReplaceFacts> = {
     return undefined
   },
   verify: async (context) => {
-    const key = keyOf(context)
+    const key = fencingToken(context)
     for (const host of hostsThat(context, 'stays')) {
       if (!(await succeeds(context, host, readArmed(host.spec, key))))
         return notYet(`${host.spec.name}: its dead-man switch is not armed`)

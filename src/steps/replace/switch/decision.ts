@@ -1,6 +1,6 @@
 import type { Command } from '../../../base/command.ts'
 import type { Decision } from '../../../base/names.ts'
-import { deadManWasFirst, keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { deadManWasFirst, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { watching } from '../../../host/dead-man/script.ts'
 import {
   changeDecision,
@@ -31,7 +31,7 @@ const decideFor = ({ spec }: Host, to: 'committed' | 'returned', key: DecisionKe
 /** The point of no return. Throws when the source has gone back by itself. */
 export async function decideForNew(context: ReplaceContext): Promise<void> {
   const { source } = context
-  const key = keyOf(context)
+  const key = fencingToken(context)
   const decided = await runCommand(
     context,
     source,
@@ -46,7 +46,7 @@ export async function decideForNew(context: ReplaceContext): Promise<void> {
 /** Decides for the old list, unless the new one was chosen already; then it returns true. */
 export async function closeDecision(context: ReplaceContext): Promise<boolean> {
   const { source } = context
-  const key = keyOf(context)
+  const key = fencingToken(context)
   const { exitCode, stdout, stderr } = await runCommand(context, source, decideFor(source, 'returned', key))
   if (exitCode !== 0 && exitCode !== lostCompare)
     throw stuck(`${source.spec.name}: the decision cannot be read: ${stderr.trim()}`)
@@ -68,7 +68,7 @@ export async function besideDeadMan(context: ReplaceContext, host: Host, command
   const { exitCode, stdout, stderr } = await runCommand(
     context,
     host,
-    whileArmed(host.spec, keyOf(context), command),
+    whileArmed(host.spec, fencingToken(context), command),
   )
   if (exitCode === deadManWasFirst) return runOk(context, host, command)
   if (exitCode !== 0)

@@ -1,4 +1,4 @@
-import { keyOf } from '../../../host/dead-man/commands.ts'
+import { fencingToken } from '../../../host/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { runOk } from '../../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../../step/step.ts'
@@ -26,7 +26,7 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
   },
   verify: async (context) => {
     const { source } = context
-    const { run, attempt } = keyOf(context)
+    const { run, attempt } = fencingToken(context)
     const stands = parseDecision(await runOk(context, source, readDecisionFile(nextPlace(source.spec))))
     if (stands?.decision !== 'committed' || stands.run !== run || stands.attempt !== attempt)
       return notYet(`${source.spec.name}: the decision file does not say "committed" yet`)

@@ -1,5 +1,5 @@
 import { seenUp } from '../../../cluster/start.ts'
-import { disarmDeadMan, keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { disarmDeadMan, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../../step/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
@@ -28,7 +28,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
     const waiting = others.filter(has).slice(0, count)
     await onEach(waiting, async (host) => {
       const { spec } = host
-      const start = whileArmed(spec, keyOf(context), takeNew(context, spec, placeOf(spec), true))
+      const start = whileArmed(spec, fencingToken(context), takeNew(context, spec, placeOf(spec), true))
       const startedAtMs = Number(await runOk(context, host, start))
       await seenUp(
         context,
@@ -55,7 +55,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
  */
 export async function stayDown(context: ReplaceContext, members: readonly Host[]): Promise<void> {
   const said = await onEach(members, (host) =>
-    runOk(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing')),
+    runOk(context, host, disarmDeadMan(host.spec, fencingToken(context), 'nothing')),
   )
   if (context.dryRun) return
   const acted = Object.keys(said).filter((name) => said[name] !== 'armed')

@@ -1,6 +1,6 @@
 import { heightOf } from '../../../chain/head.ts'
 import { offlineHeight } from '../../../chain/offline-height.ts'
-import { deadManWasFirst, keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { deadManWasFirst, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { storeTree } from '../../../host/files/tree.ts'
 import { highestInRaftLogOf } from '../../../host/raft-heights.ts'
 import { askToStop } from '../../../host/systemd/systemd.ts'
@@ -32,7 +32,7 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
   ],
   apply: async (context) => {
     const staying = hostsThat(context, 'stays')
-    const key = keyOf(context)
+    const key = fencingToken(context)
     await withoutIntake(context, { who: staying, pace: fact(context, 'check'), until: 'empty' }, () =>
       stopAll(context, staying),
     )
@@ -76,7 +76,7 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
 }
 
 async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promise<void> {
-  const key = keyOf(context)
+  const key = fencingToken(context)
   await freshBlock(context, staying)
   await onEach(staying, ({ spec, remote }) =>
     runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),

@@ -6,7 +6,7 @@ import { deadManWasFirst, disarmDeadMan, whileArmed } from '../../../../src/host
 import { changeDecision } from '../../../../src/host/fence/decision.ts'
 import { setKeyAside } from '../../../../src/host/fence/key-aside.ts'
 import { takePermit } from '../../../../src/host/fence/permits.ts'
-import { onlyOutside } from '../../../../src/steps/migrate/rollback/take-back.ts'
+import { unlessRaftPermitted } from '../../../../src/steps/migrate/rollback/revert-commit.ts'
 import { Ground, key, shells } from '../../../host/dead-man/ground.ts'
 
 /** node-1 as a member that was stopped by a rollback. */
@@ -111,27 +111,33 @@ test('killed at any write it continues, and starts nothing before the best store
   isAlone(ground)
 })
 
-test.each(shells)('%s: a peer is a member again, and one whose keeper was ended is not', async (shell) => {
-  const peer = new Ground()
-  peer.keep('peer')
-  const { code, said } = await peer.watch(shell)
-  expect(code, said).toBe(0)
-  expect(peer.file('permits/raft')).toBe('')
-  expect(peer.asked).toEqual(['enable ev-node.service', 'start ev-node.service'])
-  expect(peer.file('dead-man/went-on')).toBe('rollback 0\n')
+test.each(shells)(
+  '%s: a peer is a member again, and one whose dead-man switch was ended is not',
+  async (shell) => {
+    const peer = new Ground()
+    peer.keep('peer')
+    const { code, said } = await peer.watch(shell)
+    expect(code, said).toBe(0)
+    expect(peer.file('permits/raft')).toBe('')
+    expect(peer.asked).toEqual(['enable ev-node.service', 'start ev-node.service'])
+    expect(peer.file('dead-man/went-on')).toBe('rollback 0\n')
 
-  const ended = new Ground()
-  ended.keep('peer')
-  expect(ended.run(disarmDeadMan(ended.spec, key, 'nothing')).stdout).toBe('armed\n')
-  expect(await ended.watch(shell)).toMatchObject({ code: 0, said: '' })
-  ended.boots('2222')
-  expect(await ended.watch(shell)).toMatchObject({ code: 0, said: '' })
-  expect([ended.asked, ended.file('permits/raft')]).toEqual([[], null])
-})
+    const ended = new Ground()
+    ended.keep('peer')
+    expect(ended.run(disarmDeadMan(ended.spec, key, 'nothing')).stdout).toBe('armed\n')
+    expect(await ended.watch(shell)).toMatchObject({ code: 0, said: '' })
+    ended.boots('2222')
+    expect(await ended.watch(shell)).toMatchObject({ code: 0, said: '' })
+    expect([ended.asked, ended.file('permits/raft')]).toEqual([[], null])
+  },
+)
 
 test('a node-1 that has begun to join does not take the commit back', async () => {
   const ground = await heldDown()
-  const takesBack = onlyOutside(ground.spec, changeDecision(ground.spec, ['committed'], 'returned', key))
+  const takesBack = unlessRaftPermitted(
+    ground.spec,
+    changeDecision(ground.spec, ['committed'], 'returned', key),
+  )
   ground.program('systemctl', 'if [ "$1" = start ]; then kill -9 0; fi')
   expect((await ground.watch()).code).toBeNull()
   expect(ground.file('dead-man/armed')).not.toBeNull()

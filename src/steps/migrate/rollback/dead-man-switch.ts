@@ -1,6 +1,6 @@
 import { changes, reads, script } from '../../../base/command.ts'
 import { clientBootSeconds, rewindClient } from '../../../evm/fit-client.ts'
-import { armDeadMan, extendDeadline, keyOf } from '../../../host/dead-man/commands.ts'
+import { armDeadMan, extendDeadline, fencingToken } from '../../../host/dead-man/commands.ts'
 import { deadManFiles, deadManUnit } from '../../../host/dead-man/place.ts'
 import { watching } from '../../../host/dead-man/script.ts'
 import { type DecisionKey, readDecisionFile, textOf } from '../../../host/fence/decision.ts'
@@ -16,26 +16,30 @@ import type { MigrationContext } from '../facts.ts'
 import { filesOf } from '../tried-files.ts'
 import { goingAlone } from './return-to-single.ts'
 
-// A keeper is a host's dead-man during a rollback. Until the commit is taken back, it makes the host a member again, so
-// that the cluster returns without evha. After that, the source's keeper makes it the single sequencer.
+// The dead-man switch of a rollback. Until the commit is reverted, it makes its host a member again, so that the cluster
+// returns without evha. After that, the switch on the source starts the single sequencer.
 
 /** Distinguishes this rollback from an earlier one of the same run. */
 const rollbackOf = ({ facts }: MigrationContext) => `rollback ${facts.weighRollback?.atMs ?? 0}`
 
-/** Arms the keeper of a host, in place of any earlier dead-man, even one that has acted. */
-export async function armKeeper(context: MigrationContext, host: Host): Promise<void> {
+/** Arms the dead-man switch of a host, in place of any earlier dead-man, even one that has acted. */
+export async function armSwitch(context: MigrationContext, host: Host): Promise<void> {
   const { deadManSeconds } = context.runbook.window
-  const key = keyOf(context)
-  await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, keeperScript(context, host, key)))
+  const key = fencingToken(context)
+  await runOk(
+    context,
+    host,
+    armDeadMan(host.spec, key, deadManSeconds, rollbackSwitchScript(context, host, key)),
+  )
   await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
 }
 
-/** Arms the keeper again if it has ended since the stop. */
+/** Arms the dead-man switch again if it has ended since the stop. */
 export async function keepArmed(context: MigrationContext, host: Host): Promise<void> {
-  if (!context.dryRun && (await inspectKeeper(context, host)) !== 'armed') await armKeeper(context, host)
+  if (!context.dryRun && (await inspectSwitch(context, host)) !== 'armed') await armSwitch(context, host)
 }
 
-export function keeperScript(context: MigrationContext, host: Host, key: DecisionKey): string {
+export function rollbackSwitchScript(context: MigrationContext, host: Host, key: DecisionKey): string {
   const { spec } = host
   const asMember = {
     restore_files: restoreTried(context, spec, filesOf.memberAgain),
@@ -43,8 +47,11 @@ export function keeperScript(context: MigrationContext, host: Host, key: Decisio
     note_went_on: noteWentOn(context, spec),
   }
   if (host !== context.source)
-    return watching(context, host, key, 'keeper-peer.sh', { allow_raft: allowRaft(spec), ...asMember })
-  return watching(context, host, key, 'keeper-source.sh', {
+    return watching(context, host, key, 'rollback-switch-peer.sh', {
+      allow_raft: allowRaft(spec),
+      ...asMember,
+    })
+  return watching(context, host, key, 'rollback-switch-source.sh', {
     read_decision: readDecisionFile(spec),
     become_member: joining(context),
     ...asMember,
@@ -61,13 +68,13 @@ const noteWentOn = (context: MigrationContext, spec: NodeSpec) =>
     script('printf \'%s\\n\' "$2" > "$1"\nsync "$1"', deadManFiles(spec).wentOn, rollbackOf(context)),
   )
 
-/** The state of a keeper: `wentOn` when it has made the host a member again. */
-export type KeeperState = 'armed' | 'wentOn' | 'none'
+/** The state of a dead-man switch: `wentOn` when it has made the host a member again. */
+export type SwitchState = 'armed' | 'wentOn' | 'none'
 
-export async function inspectKeeper(context: MigrationContext, host: Host): Promise<KeeperState> {
+export async function inspectSwitch(context: MigrationContext, host: Host): Promise<SwitchState> {
   const { armed, wentOn, watch } = deadManFiles(host.spec)
   const look = reads(
-    'inspect the keeper',
+    'inspect the dead-man switch',
     script(
       `. boot-id.sh
 line= went=
@@ -80,7 +87,7 @@ else echo none; fi`,
       armed,
       watch,
       rollbackOf(context),
-      textOf(keyOf(context)),
+      textOf(fencingToken(context)),
       deadManUnit(host.spec),
     ),
   )

@@ -7,7 +7,7 @@ import {
   deadManWasFirst,
   disarmDeadMan,
   endDeadMan,
-  keyOf,
+  fencingToken,
   whileArmed,
 } from '../../../host/dead-man/commands.ts'
 import { changeDecision } from '../../../host/fence/decision.ts'
@@ -19,17 +19,16 @@ import { runOk, stuck } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
+import { keepArmed } from './dead-man-switch.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
 import { keepDown, mayKeep } from './hold-down.ts'
-import { keepArmed } from './keeper.ts'
 
 /**
- * From this point the chain belongs to the source alone. It is a change on one host, so there is no state in between.
- * First the keepers of enough peers are ended that the others need the source for a quorum. Then the source changes
- * sides, under the lock of its own keeper. If evha is lost before that, the cluster returns; if it is lost after that,
- * the source continues alone.
+ * Gives the chain to the source alone. That is one change on one host, so there is no state in between. First evha
+ * disarms so many peers that the others need the source for a quorum. Then it changes the source's decision file, under
+ * the lock of its dead-man switch. If evha is lost before that, the cluster returns; afterwards the source runs alone.
  */
-export async function takeBack(context: MigrationContext): Promise<void> {
+export async function revertCommit(context: MigrationContext): Promise<void> {
   const { source } = context
   const { spec } = source
   await keepDown(context, 'ranked')
@@ -37,18 +36,18 @@ export async function takeBack(context: MigrationContext): Promise<void> {
   // After the operator's own choice, or a height that was signed twice, evha does not start the cluster by itself.
   const mayReturn = hasFallback(context.facts.weighRollback) && mayKeep(context)
   await readyToGoAlone(context, source, fact(context, 'rankStores'), mayReturn)
-  await endKeepers(context)
+  await disarmPeerSwitches(context)
   await mustBeForbidden(context)
-  const key = keyOf(context)
-  const change = onlyOutside(spec, changeDecision(spec, ['committed'], 'returned', key))
+  const key = fencingToken(context)
+  const change = unlessRaftPermitted(spec, changeDecision(spec, ['committed'], 'returned', key))
   await runOk(context, source, whileArmed(spec, key, change))
 }
 
 /**
- * Runs the command only while the host has no Raft permit, because an interrupted keeper on its way into the cluster
- * has given it one.
+ * Runs the command only while the host has no Raft permit. A dead-man switch that was interrupted while it restarted
+ * the member has left one.
  */
-export function onlyOutside(spec: NodeSpec, command: Command): Command {
+export function unlessRaftPermitted(spec: NodeSpec, command: Command): Command {
   const dirs = permitDirs(spec)
   return {
     ...command,
@@ -66,8 +65,8 @@ shift 2
   }
 }
 
-/** Ends the keepers of exactly n - q peers, so that the others with the source are still a quorum. */
-async function endKeepers(context: MigrationContext): Promise<void> {
+/** Disarms exactly n - q peers, so that the others with the source are still a quorum. */
+async function disarmPeerSwitches(context: MigrationContext): Promise<void> {
   const { peers, nodes, quorum } = context
   const members = membersOf(context)
   let left = nodes.length - quorum
@@ -75,7 +74,7 @@ async function endKeepers(context: MigrationContext): Promise<void> {
   for (const peer of peers.toSorted((a, b) => Number(members.includes(a)) - Number(members.includes(b)))) {
     if (left === 0) return
     try {
-      await runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing'))
+      await runOk(context, peer, disarmDeadMan(peer.spec, fencingToken(context), 'nothing'))
       left -= 1
     } catch (thrown) {
       rethrowUnless(thrown, 'unreachable')
