@@ -11,7 +11,7 @@ import {
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
 import { unitForDaAddress } from '../../evnode/unit/da-address.ts'
-import { type Build, canPoll, knownVersion, pollsSince } from '../../evnode/version.ts'
+import { type Build, canPoll, pollsSince, upgradeCure } from '../../evnode/version.ts'
 import { type NodeFiles, withVariables } from '../../host/systemd/started-node.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { type Finding, warns } from '../../step/finding.ts'
@@ -106,7 +106,7 @@ export const subscribes = (name: string, because: string, cure: string, seen: st
     seen,
   )
 
-export const buildCannotPoll = (name: string, cure = `get ev-node ${knownVersion}`): Finding =>
+export const buildCannotPoll = (name: string, cure = upgradeCure): Finding =>
   subscribes(
     name,
     `its build is not known to be ev-node ${pollsSince} or later`,
