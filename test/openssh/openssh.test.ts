@@ -17,6 +17,7 @@ import type { Finished, Remote } from '../../src/remote/remote.ts'
 import { openSsh as openRemote, type SshLimits, type SshTarget } from '../../src/remote/ssh/ssh.ts'
 import { tunnelSessionsMax } from '../../src/remote/ssh/tunnel.ts'
 import { nodeIn } from '../host/locally.ts'
+import { sleepers } from '../processes.ts'
 import { byOwnSsh, freePort, makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 /** Behaviour that only a real sshd has: its session limit, its refusal of signals, its own process groups. */
@@ -40,10 +41,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
     /** A sleep that no other run of this file has, so that what a failed run left fails no later one. */
     const long = (mark: number) => `sleep ${mark}.${process.pid}`
 
-    function sleepers(mark: number): string[] {
-      const list = execFileSync('ps', ['-eo', 'stat=,args='], { encoding: 'utf8' }).split('\n')
-      return list.filter((line) => !line.startsWith('Z') && line.trim().endsWith(` ${long(mark)}`))
-    }
+    const sleeping = (mark: number) => sleepers(`${mark}.${process.pid}`)
 
     test('fourteen commands at once, although sshd allows ten sessions', async () => {
       const all = Array.from({ length: 14 }, (_, i) =>
@@ -67,7 +65,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
           message: expect.stringContaining('nothing of it'),
         })
       }
-      expect(sleepers(3901)).toEqual([])
+      expect(sleeping(3901)).toEqual([])
       expect(await remote.run(reads('still there', ['echo', 'yes']))).toMatchObject({ stdout: 'yes\n' })
     })
 
@@ -79,7 +77,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       expect(outcomes.map((one) => ('message' in one ? one.message : one))).toEqual(
         Array.from({ length: 8 }, () => expect.stringContaining('nothing of it is left running')),
       )
-      expect(sleepers(3905)).toEqual([])
+      expect(sleeping(3905)).toEqual([])
       await door.close()
       await tight.stop()
     })
@@ -93,7 +91,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       expect(outcomes.map((one) => ('message' in one ? one.message : one))).toEqual(
         Array.from({ length: 8 }, () => expect.stringContaining('nothing of it is left running')),
       )
-      expect(sleepers(3907)).toEqual([])
+      expect(sleeping(3907)).toEqual([])
       await door.close()
     })
 
@@ -105,7 +103,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
         why: 'timeout',
         message: expect.stringContaining('nothing of it'),
       })
-      expect(sleepers(3902)).toEqual([])
+      expect(sleeping(3902)).toEqual([])
     })
 
     test('a session limit below ours is reported with its name', async () => {
@@ -198,7 +196,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
         { keepaliveIntervalMs: 200, keepaliveCountMax: 2, connectTimeoutMs: 2_000 },
       )
       const running = door.run(changes('hang', script(`exec ${long(3903)}`), { timeoutMs: 60_000 }))
-      while (sleepers(3903).length === 0) await sleep(20)
+      while (sleeping(3903).length === 0) await sleep(20)
       proxy.swallow()
       expect(await running).toMatchObject({ kind: 'unknown', why: 'linkLost' })
       expect(await door.run(reads('again', ['echo', 'back']))).toMatchObject({ stdout: 'back\n' })
@@ -264,7 +262,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
         says: 'linger',
       })
       expect(await killDetached(remote, lingering)).toMatchObject({ exitCode: 0 })
-      expect(sleepers(3904)).toEqual([])
+      expect(sleeping(3904)).toEqual([])
     })
 
     test.each(['AllowTcpForwarding yes', 'AllowTcpForwarding no', 'MaxSessions 2'])(

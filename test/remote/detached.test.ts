@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
@@ -6,6 +6,7 @@ import { limits } from '../../src/base/limits.ts'
 import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
+import { membersOf } from '../processes.ts'
 import { startServer, type TestServer } from './ssh-server.ts'
 
 let server: TestServer
@@ -33,12 +34,6 @@ const job = (text: string, ...args: string[]) => ({
   argv: ['sh', '-c', text, 'x', ...args] as [string, ...string[]],
   says: 'a test job',
 })
-
-/** Live processes of a group, without zombies. */
-function members(group: number): string[] {
-  const list = execFileSync('ps', ['-eo', 'pgid=,stat=,args='], { encoding: 'utf8' }).split('\n')
-  return list.map((line) => line.trim()).filter((line) => new RegExp(`^${group} +[^Z ]`).test(line))
-}
 
 async function groupOf(text: string): Promise<number> {
   const status = await startDetached(remote, job(text))
@@ -96,9 +91,9 @@ test('a job survives a lost link', async () => {
 
 test('a kill leaves nothing of the group, not even processes that ignore TERM', async () => {
   const group = await groupOf(`trap '' TERM; sleep 3602 & sleep 3602; sleep 3602`)
-  expect(members(group).length).toBeGreaterThan(1)
+  expect(membersOf(group).length).toBeGreaterThan(1)
   expect(await killDetached(remote, dir)).toMatchObject({ kind: 'finished', exitCode: 0 })
-  expect(members(group)).toEqual([])
+  expect(membersOf(group)).toEqual([])
   expect(await statusOfDetached(remote, dir)).toMatchObject({ kind: 'ended', exitCode: null })
   expect(await killDetached(remote, dir)).toMatchObject({ kind: 'finished', exitCode: 0 })
 })
@@ -117,9 +112,9 @@ test('a job that was killed before its start can never start', async () => {
 test('a finished job keeps its exit code when it is killed later, and its remaining children die', async () => {
   const group = await groupOf('sleep 3603 & sleep 0.2; exit 5')
   expect(await ended()).toMatchObject({ exitCode: 5 })
-  expect(members(group)).not.toEqual([])
+  expect(membersOf(group)).not.toEqual([])
   expect(await killDetached(remote, dir)).toMatchObject({ exitCode: 0 })
-  expect(members(group)).toEqual([])
+  expect(membersOf(group)).toEqual([])
   expect(await statusOfDetached(remote, dir)).toMatchObject({ kind: 'ended', exitCode: 5 })
 })
 
@@ -145,7 +140,7 @@ test.each([
 
   expect(await statusOfDetached(remote, dir)).toEqual({ kind: 'lost' })
   expect(await killDetached(remote, dir)).toMatchObject({ exitCode: 0 })
-  expect(members(pid)).not.toEqual([])
+  expect(membersOf(pid)).not.toEqual([])
   process.kill(pid, 'SIGKILL')
 })
 

@@ -1,13 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { reads, script } from '../../src/base/command.ts'
 import { runLocal } from '../../src/remote/local.ts'
-
-function sleepers(seconds: number): string[] {
-  const list = execFileSync('ps', ['-eo', 'stat=,args='], { encoding: 'utf8' }).split('\n')
-  return list.filter((line) => !line.startsWith('Z') && line.trim().endsWith(` sleep ${seconds}`))
-}
+import { sleepers } from '../processes.ts'
 
 test('words, stdin, exit code and outputs arrive unchanged', async () => {
   const argv = script('cat; printf "<%s>" "$@"; echo oops >&2; exit 7', "it's", '$HOME\n', '~', '')

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { groupFinder, launchArgv, loginText, stopGroupArgv } from '../../src/remote/process-group.ts'
+import { membersOf } from '../processes.ts'
 
 /** Login shells, POSIX or not: always dash and bash, and the others if they are installed. */
 const here = (shell: string) => spawnSync(shell, ['-c', 'true']).status === 0
@@ -86,12 +87,6 @@ async function withPrograms(work: (dir: string, env: NodeJS.ProcessEnv) => Promi
   await work(dir, { PATH: `${dir}:${process.env['PATH']}` }).finally(() => rmSync(dir, { recursive: true }))
 }
 
-/** Processes of the group, without zombies. */
-function alive(group: number): string[] {
-  const list = execFileSync('ps', ['-eo', 'pgid=,stat=,args='], { encoding: 'utf8' }).split('\n')
-  return list.map((line) => line.trim()).filter((line) => new RegExp(`^${group} +[^Z ]`).test(line))
-}
-
 async function startGroup(text: string): Promise<{ pid: number; ended: Promise<unknown> }> {
   const child = spawn('sh', ['-c', `${text}; sleep 300`], {
     detached: true,
@@ -107,7 +102,7 @@ test('a group that ignores TERM is killed too, with its children', async () => {
   const { pid, ended } = await startGroup(`trap '' TERM; sleep 300 & sleep 300 & echo up`)
   expect(stopGroup(pid, startTicks(pid))).toBe(0)
   await ended
-  expect(alive(pid)).toEqual([])
+  expect(membersOf(pid)).toEqual([])
 })
 
 test('on a host where each look at the processes is slow, KILL still follows when the time for TERM is over', () =>
@@ -136,7 +131,7 @@ test('a process whose name looks like the state of a dead one is killed', () =>
     const { pid, ended } = await startGroup(`echo up; exec '${join(dir, name)}' 300`)
     await expect.poll(() => readFileSync(`/proc/${pid}/comm`, 'utf8')).toBe(`${name}\n`)
     expect(stopGroup(pid, startTicks(pid))).toBe(0)
-    expect(alive(pid)).toEqual([])
+    expect(membersOf(pid)).toEqual([])
     await ended
   }))
 
@@ -153,7 +148,7 @@ test('a group without its leader is still killed', async () => {
   const ticks = startTicks(pid)
   process.kill(pid, 'SIGKILL')
   await ended
-  expect(alive(pid)).not.toEqual([])
+  expect(membersOf(pid)).not.toEqual([])
   expect(stopGroup(pid, ticks)).toBe(0)
-  expect(alive(pid)).toEqual([])
+  expect(membersOf(pid)).toEqual([])
 })

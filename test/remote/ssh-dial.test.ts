@@ -6,7 +6,8 @@ import { expect, test } from 'vitest'
 import { changes } from '../../src/base/command.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { sshLimits } from '../../src/remote/ssh/target.ts'
-import { echo, host, sleepers } from './ssh-host.ts'
+import { sleepers } from '../processes.ts'
+import { echo, host } from './ssh-host.ts'
 import type { TestServer } from './ssh-server.ts'
 
 test('a port without a listener is unreachable, and so is a silent one', async () => {

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
@@ -28,9 +27,3 @@ export const echo = reads('say hello', ['echo', 'hello'])
 
 /** Asks the host for the login's user, like an operator's target. */
 export const withoutSudoAnswer = { sudo: undefined } as unknown as Partial<SshTarget>
-
-/** The processes that still run a `sleep` of this length. */
-export function sleepers(seconds: number): string[] {
-  const list = execFileSync('ps', ['-eo', 'stat=,args='], { encoding: 'utf8' }).split('\n')
-  return list.filter((line) => !line.startsWith('Z') && line.trim().endsWith(` sleep ${seconds}`))
-}

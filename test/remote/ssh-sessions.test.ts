@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { changes, reads } from '../../src/base/command.ts'
-import { echo, host, sleepers } from './ssh-host.ts'
+import { sleepers } from '../processes.ts'
+import { echo, host } from './ssh-host.ts'
 
 test('thirty commands at once never open more sessions than allowed', async () => {
   const { server, remote } = await host({}, {}, { sessionsPerHostMax: 4 })

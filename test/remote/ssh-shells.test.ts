@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
 import { Secret } from '../../src/base/secret.ts'
-import { echo, host, sleepers } from './ssh-host.ts'
+import { sleepers } from '../processes.ts'
+import { echo, host } from './ssh-host.ts'
 
 test('commands in a waiting shell: words, stdin, exit code, both outputs, one after the other', async () => {
   const { server, remote } = await host({}, { sudo: false }, { shellsMax: 1 })

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
-import { echo, host, sleepers } from './ssh-host.ts'
+import { sleepers } from '../processes.ts'
+import { echo, host } from './ssh-host.ts'
 
 test('a command that takes too long is killed with all its children', async () => {
   const { remote } = await host()

@@ -7,7 +7,8 @@ import { Secret } from '../../src/base/secret.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import { SudoRefusal } from '../../src/remote/ssh/refusals.ts'
 import type { SshTarget } from '../../src/remote/ssh/target.ts'
-import { echo, host, sleepers, withoutSudoAnswer } from './ssh-host.ts'
+import { sleepers } from '../processes.ts'
+import { echo, host, withoutSudoAnswer } from './ssh-host.ts'
 import type { TestServer } from './ssh-server.ts'
 
 /** A host with a login that is not root, and `text` as its sudo. */
