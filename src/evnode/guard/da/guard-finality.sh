@@ -35,13 +35,13 @@ observe_counters() {
 }
 
 observe_cause() {
-  local height='' found=unknown place='' of=''
+  local height='' found=unknown daHeight='' of=''
   if ((now - searchedAt >= (lateAge > 120 ? 60 : daBlock))) && every 0 search_da "$included" $((heals > 1)) "$hasIncluded"; then searchedAt=$now; fi
-  { read -r height found place < "$volatile/cause"; } 2>/dev/null
+  { read -r height found daHeight < "$volatile/cause"; } 2>/dev/null
   [ "$height" = "$included" ] || found=unknown
   [ "$found" = "$cause" ] || cause=$found causeAt=$now
   causeAge=$((now - ${causeAt:-$now})) republishAge=$((now - republishedAt))
-  [ "$cause" != repeated ] || note repeated "$now $((included + 1)) $place"
+  [ "$cause" != repeated ] || note repeated "$now $((included + 1)) $daHeight"
   number_in "$volatile/walk" && walkTime=$number
   { read -r of publications _ < "$volatile/copies"; } 2>/dev/null
   [ "$of" = "$included" ] || publications=0

@@ -38,36 +38,36 @@ judge_copies() {
 }
 
 # The node may have noted the second copy of a repeated header, and the first copies then lie further back. They are not below the
-# place of an earlier submission. lower_to_earlier_headers BLOCK lowers $place to that.
+# DA height of an earlier submission. lower_to_earlier_headers BLOCK lowers $daHeight to that.
 lower_to_earlier_headers() {
   local own back
   ask_counter "rhb/$1/h" && own=$number || return
   for ((back = 1; back < $1 && back <= blocksBackMax && number >= own && number > 0; back *= 2)); do
     ask_counter "rhb/$(($1 - back))/h" || return
   done
-  ((number == 0 || number >= place)) || place=$((number > place - heightsBackMax ? number : place - heightsBackMax))
+  ((number == 0 || number >= daHeight)) || daHeight=$((number > daHeight - heightsBackMax ? number : daHeight - heightsBackMax))
 }
 
-# Sets $place to the DA height of the last included block, or a little lower.
-find_place() {
+# Sets $daHeight to the DA height of the last included block, or a little lower.
+find_da_height() {
   local kind
-  place=0
+  daHeight=0
   for kind in h d; do
     ask_counter "rhb/$1/$kind" || return
-    ((place > 0 && place < number)) || place=$number
+    ((daHeight > 0 && daHeight < number)) || daHeight=$number
   done
   lower_to_earlier_headers "$1" || return
-  # A member that has included nothing has no place yet.
-  ((place > 0)) || place=$((daHead - searchMax))
-  place=$((place > dataAheadMax ? place - dataAheadMax : 1))
+  # A member that has included nothing has no DA height yet.
+  ((daHeight > 0)) || daHeight=$((daHead - searchMax))
+  daHeight=$((daHeight > dataAheadMax ? daHeight - dataAheadMax : 1))
 }
 
 # read_on INCLUDED: reads DA up to its head. The file `search` keeps the place: its first line is `INCLUDED BEGIN NEXT` with two DA heights,
 # and the others are those of list_blobs. The blobs of the next block are verified; those of later ones only before they are published.
 read_on() {
   local file=$volatile/search of='' first until last places verified
-  { read -r of place first < "$file"; } 2>/dev/null
-  if [ "$of" != "$1" ]; then find_place "$1" && first=$place && echo "$1 $place $first" > "$file" || return; fi
+  { read -r of daHeight first < "$file"; } 2>/dev/null
+  if [ "$of" != "$1" ]; then find_da_height "$1" && first=$daHeight && echo "$1 $daHeight $first" > "$file" || return; fi
   begin_rounds
   for ((until = first + searchMax; first <= daHead; )); do
     ((first < until)) && may_read_on || return
@@ -77,7 +77,7 @@ read_on() {
     verified=$(set -o pipefail; authentic_blobs $(($1 + 1)) "${places[@]}" | cut -d ' ' -f 1-3) || return
     first=$((last + 1))
     {
-      echo "$1 $place $first" && tail -n +2 "$file" &&
+      echo "$1 $daHeight $first" && tail -n +2 "$file" &&
         { echo "$verified" && awk -v low=$(($1 + 1)) -v high=$(($1 + blocksAheadMax)) '$3 > low && $3 <= high' <<< "$blobs"; } | sort -n | awk NF
     } > "$file.new" && mv -f "$file.new" "$file" || return
   done
@@ -86,7 +86,7 @@ read_on() {
 # A node reads DA one height after the other, and does not say where it is. note_walk INCLUDED HAS_INCLUDED notes the seconds that it
 # may need to reach the next block: from its last included block, or from its DA start height until it has included one.
 note_walk() {
-  local from=$place to began ended
+  local from=$daHeight to began ended
   to=$(awk -v block=$(($1 + 1)) 'NR > 1 && $3 == block { to = $1 } END { print to + 0 }' "$volatile/search")
   (($2)) || { read_da_start && ((start > from)); } || from=$start
   read -r began _ < /proc/uptime
@@ -98,7 +98,7 @@ note_walk() {
 
 # search_da INCLUDED IS_SUSPECT [HAS_INCLUDED]: notes the judgement of judge_copies, once it has read DA up to its head.
 search_da() {
-  local place start judged=''
+  local daHeight start judged=''
   read_node_environment
   ask_chain && ask_da_head || return
   read_on "$1" && judged=$(tail -n +2 "$volatile/search" | judge_copies "$1" "$2")
@@ -118,11 +118,11 @@ read_da_start() {
 # A restart does not help a node whose DA start height lies above a block that it has not included. That happens after a rollback of
 # its store, or if the height was noted while the member was behind (docs/dev/decisions/0012).
 lower_da_start() {
-  local found='' place='' start
-  { read -r _ found place < "$volatile/cause"; } 2>/dev/null
-  [ "$found" = unread ] && read_da_start && ((start > place)) || return 0
-  write_atomic "${kept%/*}/da/start-height" "EVHA_DA_START=$place" &&
-    say "This member read DA from height $start, and a block that it has not included lies at $place. Its next start reads DA from there."
+  local found='' daHeight='' start
+  { read -r _ found daHeight < "$volatile/cause"; } 2>/dev/null
+  [ "$found" = unread ] && read_da_start && ((start > daHeight)) || return 0
+  write_atomic "${kept%/*}/da/start-height" "EVHA_DA_START=$daHeight" &&
+    say "This member read DA from height $start, and a block that it has not included lies at $daHeight. Its next start reads DA from there."
 }
 
 # Prints the node's own options of a submission as JSON: who signs it, who pays, and the limits of its price.
