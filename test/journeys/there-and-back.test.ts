@@ -241,8 +241,8 @@ journey(
         await hosts.fault('kill', ...hosts.names)
         await hosts.fault('boot', leader)
         await did(hosts, leader, 'until systemctl is-active -q ev-node; do sleep 0.5; done')
-        const log = (await did(hosts, leader, 'journalctl -b -u ev-node -o cat')).stdout
-        const had = Number(/went back from height (\d+)/.exec(log)?.[1])
+        const had = Number((await did(hosts, leader, 'cat /var/lib/evha/guard/rolled-back-from')).stdout)
+        await did(hosts, leader, `journalctl -b -u ev-node -o cat | grep 'went back from height ${had} '`)
         const cutMs = Date.now()
         await goesAlone(
           hosts,

@@ -61,6 +61,9 @@ roll_back_if_in_doubt() {
     said="its Raft log lacks block $((target + 1))"
   elif node_rollback --height "$target" --sync-node && checkpoint "$target"; then
     tell "The application's state may not have fitted the store. Both went back from height $height to $target; Raft has the blocks above."
+    # `recover` takes these blocks from the Raft log when no leader comes to send them.
+    number_in "$kept/rolled-back-from"
+    ((number >= height)) || write_durably "$kept/rolled-back-from" "$height"
     synced=$target
     : > "$volatile/behind"
     return 0
@@ -128,7 +131,7 @@ before() {
   # evha itself has compared the stores of a new cluster.
   if ((isLogRead && logged == 0)); then abstains=0 && : > "$volatile/compared"; else isCutOff=1 && : > "$volatile/cut-off"; fi
   # A new log uses the same indexes and terms again.
-  ((logged > 0)) || rm -f "$volatile/committed"
+  ((logged > 0)) || rm -f "$volatile/committed" "$kept/rolled-back-from"
   if ! install_filter; then
     echo "evha refuses to start $unit: iptables did not take the guard's rule, so the node could sign a height twice." >&2
     return 1

@@ -18,9 +18,9 @@ import { holdAndSeal, holdInWords } from '../../traffic/intake.ts'
 import { soundAmong } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
 import { dropCopy } from './recompute.ts'
+import { restoreRolledBackBlocks } from './rolled-back-blocks.ts'
 import { triedFiles } from './starts.ts'
 import { fencedIn, having, isBehindClient, type RecoverContext } from './survey.ts'
-import { restoreTakenBack } from './taken-back.ts'
 
 /** Refuses every start of the node's unit, also after a reboot. */
 export async function hold(context: RecoverContext, host: Host): Promise<void> {
@@ -61,7 +61,8 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
       if (await isBehindClient(context, single)) await stopForGood(context, single)
     const led = await letReadDa(context, hosts)
     const sound = led === null ? [] : await soundAmong(context, hosts)
-    if (led === null) await onEach(hosts, (host) => orNull(context, () => restoreTakenBack(context, host)))
+    if (led === null)
+      await onEach(hosts, (host) => orNull(context, () => restoreRolledBackBlocks(context, host)))
     await onEach(hosts, (host) => hold(context, host))
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)

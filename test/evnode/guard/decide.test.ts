@@ -330,6 +330,18 @@ test.each([
   expect(run(facts, 'roll_back_if_in_doubt; echo $?')).toBe(code)
 })
 
+test.each([
+  ['no earlier rollback', '', '100'],
+  ['an earlier one from a lower height', '98', '100'],
+  ['an earlier one from a higher height', '104', '104'],
+])('a rollback notes the highest block that the store has had: %s', (_, earlier, noted) => {
+  const facts = `hasRebooted=1 synced=95 logged=100 snapshotted=1 kept=$(mktemp -d); volatile=$kept
+    node_rollback() { said='current height 100 is already less'; }; checkpoint() { :; }; tell() { :; }
+    [ -z '${earlier}' ] || write_durably "$kept/rolled-back-from" '${earlier}'`
+  const read = 'number_in "$kept/rolled-back-from"; echo "$number"; rm -r "$kept"'
+  expect(run(facts, `roll_back_if_in_doubt; ${read}`)).toBe(noted)
+})
+
 // shellcheck finds any other misspelt name (script/shellcheck).
 test('each fact that is set by its name is declared', () => {
   const named = [...guard.matchAll(/(?:^|[\s;])(?:lasts|exists) (\w+) /g)].map(([, name]) => name)

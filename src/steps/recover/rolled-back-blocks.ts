@@ -2,6 +2,7 @@
 
 import { changes, reads, script, sh } from '../../base/command.ts'
 import { heightOf } from '../../chain/head.ts'
+import { guardFiles } from '../../host/guard/member-guard.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import { lastLogOf } from '../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
@@ -9,18 +10,26 @@ import { runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import type { RecoverContext } from './survey.ts'
 
-/** guard-start.sh logs this, also in 0.3.0. */
-const wentBack = /Both went back from height (\d+) /g
 const linesMax = 20_000
 const timeoutMs = 600_000
 
+/** The highest block that the member's store had before its guard rolled it back; 0 if that never happened. */
+async function heightBeforeRollback(context: RecoverContext, host: Host): Promise<number> {
+  const file = `${guardFiles(host.spec).kept}/rolled-back-from`
+  const read = script('[ ! -e "$1" ] || cat "$1"', file)
+  const noted = Number(await runOk(context, host, reads('read where the guard rolled back from', read)))
+  if (noted > 0) return noted
+  // The guards of 0.3.0 to 0.5.0 write no such file, and their released words no longer change.
+  const find = script('"$@" | grep -F "Both went back" || :', ...lastLogOf(host.spec.unit, linesMax).argv)
+  const logged = await runOk(context, host, reads("read the guard's lines in the log", find))
+  return Math.max(0, ...[...logged.matchAll(/ from height (\d+) /g)].map(([, height]) => Number(height)))
+}
+
 /** A block that a store has had is committed, so an abort may still start the cluster afterwards. The ranking names a block that stays missing. */
-export async function restoreTakenBack(context: RecoverContext, host: Host): Promise<void> {
+export async function restoreRolledBackBlocks(context: RecoverContext, host: Host): Promise<void> {
   const { name, unit, raftDir, address, raftPort, rpc } = host.spec
   if (context.dryRun || !(await isUnitUp(context, host))) return
-  const find = script('"$@" | grep -F "Both went back" || :', ...lastLogOf(unit, linesMax).argv)
-  const logged = await runOk(context, host, reads("read the guard's lines in the log", find))
-  const had = Math.max(0, ...[...logged.matchAll(wentBack)].map(([, height]) => Number(height)))
+  const had = await heightBeforeRollback(context, host)
   if (had <= ((await heightOf(context, host)) ?? 0)) return
   const goal = Math.min(had, (await highestInRaftLogOf(context, host)) ?? 0)
   context.tell(
