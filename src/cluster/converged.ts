@@ -1,3 +1,4 @@
+import { WhyNot } from '../base/why-not.ts'
 import { blocksBetween, type ReadBlock } from '../chain/blocks.ts'
 import { heightOf } from '../chain/head.ts'
 import { linked } from '../evnode/block.ts'
@@ -75,8 +76,8 @@ export async function waitUntilConverged(
     async () => {
       const seen = await probeMembers(context, members)
       const cluster = await convergedIn(context, seen, expected)
-      if (typeof cluster === 'object') return true
-      await explained(seen, cluster)
+      if (!(cluster instanceof WhyNot)) return true
+      await explained(seen, cluster.why)
       await healer.round(seen)
       return null
     },
@@ -84,36 +85,38 @@ export async function waitUntilConverged(
   return areIn === null ? healer.givenUp() : {}
 }
 
-/** The cluster of these members, or a sentence on what is still missing. Throws on a contradiction. */
+/** The cluster of these members, or what is still missing. Throws on a contradiction. */
 export async function inspectCluster(
   context: CommonContext,
   members: readonly Host[],
   expected: Expected,
-): Promise<ConvergedCluster | string> {
+): Promise<ConvergedCluster | WhyNot> {
   return convergedIn(context, await probeMembers(context, members), expected)
 }
 
-/** The same for members that were just looked at. */
+/** The same for members that were just inspected. */
 export async function convergedIn(
   context: CommonContext,
   seen: readonly MemberStatus[],
   expected: Expected,
-): Promise<ConvergedCluster | string> {
+): Promise<ConvergedCluster | WhyNot> {
   const { quorum, last, lazyMs, client } = expected
-  if (seen.length < quorum) return `only ${seen.length} members vote; a majority needs ${quorum}`
+  if (seen.length < quorum) return new WhyNot(`only ${seen.length} members vote; a majority needs ${quorum}`)
   // A member without a head counts as one at block 0 below.
   const absent = seen.find((one) => !isIn(one) && one.reason !== 'noHead')
-  if (absent !== undefined) return `${absent.host.spec.name}: ${explainStatus(absent, 'wait')}`
+  if (absent !== undefined) return new WhyNot(`${absent.host.spec.name}: ${explainStatus(absent, 'wait')}`)
   const head = Math.min(...seen.map(({ height }) => height ?? 0))
   // The second block of a lazy chain may be minutes away.
   const wanted = lazyMs === 0 ? last + 2 : last + 1
-  if (head < wanted) return `not every node has block ${wanted} yet; the lowest head is ${head}`
+  if (head < wanted) return new WhyNot(`not every node has block ${wanted} yet; the lowest head is ${head}`)
   const members = seen.map(({ host }) => host)
   const chain = await continuity(context, members, expected, head)
-  if (typeof chain === 'string') return chain
+  if (chain instanceof WhyNot) return chain
   const leader = await whoLeads(context, seen)
   if (leader === '' && !(await goesOn(context, seen, expected)))
-    return `${seen.filter(({ isLeader }) => isLeader).length} nodes say that they lead, but no new block comes`
+    return new WhyNot(
+      `${seen.filter(({ isLeader }) => isLeader).length} nodes say that they lead, but no new block comes`,
+    )
   const at = seen.map(({ host, height }) => ({ host, head: height }))
   return {
     leader,
@@ -151,7 +154,7 @@ async function continuity(
   members: readonly Host[],
   expected: Expected,
   head: number,
-): Promise<BlockTimes | string> {
+): Promise<BlockTimes | WhyNot> {
   const { last, noted } = expected
   const from = Math.min(noted.height, last)
   const to = Math.min(head, last + 2)
@@ -164,7 +167,7 @@ async function continuity(
   const chains = isPruned ? await read(head - 1, head) : first
   const missing = members.find((_, i) => chains[i] === null)
   if (missing !== undefined)
-    return `${missing.spec.name}: its RPC does not give the blocks ${from} to ${to} yet`
+    return new WhyNot(`${missing.spec.name}: its RPC does not give the blocks ${from} to ${to} yet`)
   for (const [i, chain] of chains.entries())
     checkChain(members[i]?.spec.name ?? '', chain ?? [], chains[0] ?? [], noted)
   if (isPruned) return { lastBlockTimeMs: proved.lastBlockTimeMs, firstBlockTimeMs: proved.firstBlockTimeMs }

@@ -1,3 +1,4 @@
+import { WhyNot } from '../base/why-not.ts'
 import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
 import { killUnit, startUnit, stopUnit } from '../host/systemd/systemd.ts'
 import { runOk, stuck, until } from '../step/run-command.ts'
@@ -26,8 +27,8 @@ export async function settled(
   expected: Expected,
 ): Promise<{ readonly leader: Host; readonly head: number }> {
   const seen = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
-    const look = await inspectCluster(context, members, expected)
-    return typeof look === 'string' || look.leader === '' ? null : look
+    const cluster = await inspectCluster(context, members, expected)
+    return cluster instanceof WhyNot || cluster.leader === '' ? null : cluster
   })
   const leader = members.find(({ spec }) => spec.name === seen?.leader)
   if (seen === null || leader === undefined) throw stuck('the cluster did not settle before the failover')
@@ -66,8 +67,8 @@ export async function failOver(
   const blocks = await blocksOfAny(context, [after.next, ...members], head, after.height)
   if (blocks === null) throw stuck('no member serves the blocks around the failover')
   const healed = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
-    const look = await inspectCluster(context, members, expected)
-    return typeof look === 'string' ? null : look
+    const cluster = await inspectCluster(context, members, expected)
+    return cluster instanceof WhyNot ? null : cluster
   })
   if (healed === null) throw stuck(`not every node voted again within ${healTimeoutMs / 1_000} s`)
   return {

@@ -1,4 +1,5 @@
 import { EvhaError, rethrowIfStopped } from '../base/errors.ts'
+import { WhyNot } from '../base/why-not.ts'
 import { headOf } from '../chain/head.ts'
 import { wrongIn } from '../evm/client-state.ts'
 import type { Head, SeenChain } from '../step/facts.ts'
@@ -35,7 +36,7 @@ export async function waitUntilHealthy(
 ): Promise<ConvergedCluster> {
   const healthy = await awaitHealth(context, cluster, waits)
   if (healthy instanceof EvhaError) throw healthy
-  if (typeof healthy === 'string') throw stuck(healthy)
+  if (healthy instanceof WhyNot) throw stuck(healthy.why)
   return healthy
 }
 
@@ -44,9 +45,9 @@ export async function healthyWithin(
   context: CommonContext,
   cluster: RunningCluster,
   waits: HealthWaits,
-): Promise<ConvergedCluster | string> {
+): Promise<ConvergedCluster | WhyNot> {
   const healthy = await awaitHealth(context, cluster, waits)
-  return healthy instanceof EvhaError ? `${healthy.message}; ${healthy.hint}` : healthy
+  return healthy instanceof EvhaError ? new WhyNot(`${healthy.message}; ${healthy.hint}`) : healthy
 }
 
 /** An error is that of a member which ends at each start. */
@@ -54,7 +55,7 @@ async function awaitHealth(
   context: CommonContext,
   cluster: RunningCluster,
   { timeoutMs, beside }: HealthWaits,
-): Promise<ConvergedCluster | EvhaError | string> {
+): Promise<ConvergedCluster | EvhaError | WhyNot> {
   let noted: Head | null = null
   let why = 'no node reports its head'
   const { lazyIntervalMs = 0 } = cluster.chain
@@ -72,11 +73,11 @@ async function awaitHealth(
     if (noted !== null) {
       const converged = await convergedIn(context, seen, expectedAfter(noted, cluster))
       const wrong =
-        typeof converged === 'string'
+        converged instanceof WhyNot
           ? converged
-          : clientsWrong(converged) || (await whoIsCutOff(context, seen))
-      if (typeof converged === 'object' && wrong === '') return converged
-      why = await explained(seen, wrong)
+          : (wrongClients(converged) ?? (await cutOffMember(context, seen)))
+      if (wrong === null) return converged
+      why = await explained(seen, wrong.why)
     } else await explained(seen, why)
     await beside?.(seen)
     return refuseLoops().then(
@@ -87,12 +88,12 @@ async function awaitHealth(
       },
     )
   })
-  return healthy ?? why
+  return healthy ?? new WhyNot(why)
 }
 
-async function whoIsCutOff(context: CommonContext, seen: readonly MemberStatus[]): Promise<string> {
+async function cutOffMember(context: CommonContext, seen: readonly MemberStatus[]): Promise<WhyNot | null> {
   const out = (await markCutOff(context, seen)).find((one) => !isIn(one))
-  return out === undefined ? '' : `${out.host.spec.name}: ${explainStatus(out, 'wait')}`
+  return out === undefined ? null : new WhyNot(`${out.host.spec.name}: ${explainStatus(out, 'wait')}`)
 }
 
 /** The newest block that any member has: who has it as well has caught up. */
@@ -115,7 +116,7 @@ function expectedAfter(noted: Head, { quorum, chain }: RunningCluster): Expected
 }
 
 /** A node leads whatever its client lacks, and makes no block until that has caught up (node.md: Replay). */
-const clientsWrong = ({ clients = {} }: ConvergedCluster): string =>
-  wrongIn(clients)
-    .map(([name, said]) => `${name}: ${said}`)
-    .join('; ')
+function wrongClients({ clients = {} }: ConvergedCluster): WhyNot | null {
+  const wrong = wrongIn(clients).map(([name, said]) => `${name}: ${said}`)
+  return wrong.length === 0 ? null : new WhyNot(wrong.join('; '))
+}

@@ -1,5 +1,6 @@
 import type { Command } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
+import { WhyNot } from '../base/why-not.ts'
 import { fileExists } from '../host/files/swap.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import { orNull, runCommand, stuck, whyIn } from '../step/run-command.ts'
@@ -24,10 +25,14 @@ export async function tellProxy(
     proxy,
     command(proxy.spec, context.runbook.chain),
   )
-  const status = context.dryRun ? inDryRun : exitCode === 0 ? readProxyStatus(stdout) : whyIn(stderr)
-  if (typeof status === 'object') return status
+  const status = context.dryRun
+    ? inDryRun
+    : exitCode === 0
+      ? readProxyStatus(stdout)
+      : new WhyNot(whyIn(stderr))
+  if (!(status instanceof WhyNot)) return status
   throw stuck(
-    `${proxy.spec.name}: its proxy does not take a command: ${status}`,
+    `${proxy.spec.name}: its proxy does not take a command: ${status.why}`,
     '`evha check RUNBOOK --fix` installs the proxy again; then `evha resume`',
   )
 }

@@ -1,4 +1,5 @@
 import { type Command, changes, reads, script } from '../base/command.ts'
+import { WhyNot } from '../base/why-not.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import { counters, holdVariable } from './proxy-config.ts'
 import { proxyPlace } from './route-units.ts'
@@ -99,13 +100,13 @@ printf %s "$4" > "$1.run"`,
     )
 
 /** The status in what a command printed; the first line of it when the proxy has refused an order. */
-export function readProxyStatus(printed: string): ProxyStatus | string {
+export function readProxyStatus(printed: string): ProxyStatus | WhyNot {
   const lines = printed.split('\n').filter((line) => line !== '')
   const variable = (name: string) =>
     new RegExp(`^proc\\.${name}: .* value=<(.*)>$`, 'm').exec(printed)?.[1] ?? ''
   const header = lines.findIndex((line) => line.startsWith('# pxname,'))
   const other = lines.slice(0, Math.max(0, header)).find((line) => !line.startsWith('proc.'))
-  if (header < 0 || other !== undefined) return other ?? lines[0] ?? 'it said nothing'
+  if (header < 0 || other !== undefined) return new WhyNot(other ?? lines[0] ?? 'it said nothing')
   const columns = (lines[header] ?? '').slice(2).split(',')
   const rows = lines.slice(header + 1).map((line) => {
     const cells = line.split(',')

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { peerFlags } from '../../lab/execution/command-line.ts'
 import { labGenesis } from '../../lab/genesis.ts'
+import { WhyNot } from '../../src/base/why-not.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { withoutRaft } from '../../src/evnode/config/raft-changes.ts'
 import { readProxyStatus } from '../../src/traffic/proxy-socket.ts'
@@ -191,7 +192,7 @@ async function underCrowd(hosts: Hosts): Promise<string> {
   while (crowd.exitCode === null) {
     const { stdout } = await did(hosts, 'da', askProxy)
     const status = readProxyStatus(stdout)
-    const { receipts } = typeof status === 'string' ? expect.fail(status) : status.lanes
+    const { receipts } = status instanceof WhyNot ? expect.fail(status.why) : status.lanes
     most = Math.max(most, receipts?.running ?? 0)
     await sleep(2_000)
   }

@@ -1,5 +1,7 @@
 // A cluster without a migration: only its hosts, a block and a few figures are known.
+
 import { expect, test } from 'vitest'
+import { WhyNot } from '../../src/base/why-not.ts'
 import { type Expected, inspectCluster, waitUntilConverged } from '../../src/cluster/converged.ts'
 import type { NodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import type { CommonContext, Host } from '../../src/step/step.ts'
@@ -88,7 +90,7 @@ test.each<readonly [why: string, third: Member]>([
   ['node-3: ev-node.service is failed', { height: 0, active: 'failed' }],
   ['not every node has block 102 yet; the lowest head is 100', { height: 100 }],
 ])('what is still missing: %s', async (why, third) => {
-  expect(await look({ height: 103 }, { height: 103, leads: true }, third)).toBe(why)
+  expect(await look({ height: 103 }, { height: 103, leads: true }, third)).toStrictEqual(new WhyNot(why))
 })
 
 test('a member with another chain is a contradiction, even as the leader', async () => {
@@ -139,9 +141,9 @@ test('pruned blocks need an earlier proof, and then the newest blocks must be th
     const { context, hosts } = clusterOf({ ...pruning, leads: true }, pruning, third)
     return inspectCluster(context, hosts, { ...expected, proved })
   }
-  expect(await look({ ...pruning, leads: true }, pruning, pruning)).toMatch(
-    /does not give the blocks 99 to 102/,
-  )
+  expect(await look({ ...pruning, leads: true }, pruning, pruning)).toMatchObject({
+    why: expect.stringContaining('does not give the blocks 99 to 102'),
+  })
   expect(await again(pruning)).toMatchObject({ head: 200, ...proved })
   await expect(again({ ...pruning, forksAt: 150 })).rejects.toMatchObject({ kind: 'contradiction' })
 })

@@ -37,7 +37,7 @@ test("a run's copy is never edited, because the run would not open again", () =>
   const { own, files } = begun()
   const rewrite = (path: string) => rewriteRunbook(path, `${path}.old`, ({ text }) => `${text}# more\n`)
   const before = readFileSync(files.runbook, 'utf8')
-  expect(rewrite(files.runbook)).toContain("a run's copy")
+  expect(rewrite(files.runbook)?.why).toContain("a run's copy")
   expect(readFileSync(files.runbook, 'utf8')).toBe(before)
   expect(rewrite(own)).toBeNull()
 })

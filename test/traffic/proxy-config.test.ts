@@ -8,6 +8,7 @@ import { connect, createServer } from 'node:net'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { WhyNot } from '../../src/base/why-not.ts'
 import { single } from '../../src/traffic/proxy-config.ts'
 import { countFor, readProxyStatus } from '../../src/traffic/proxy-socket.ts'
 import { proxyPlace } from '../../src/traffic/route-units.ts'
@@ -124,7 +125,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     const since = (run: string) => {
       const [program, ...args] = countFor(run)(spec, 'c').argv
       const status = readProxyStatus(execFileSync(program, args, { encoding: 'utf8' }))
-      return typeof status === 'string' ? expect.fail(status) : status.counters.since
+      return status instanceof WhyNot ? expect.fail(status.why) : status.counters.since
     }
     const [first, again, other] = [since('a'), since('a'), since('b')]
     await send.reload()

@@ -1,4 +1,5 @@
 import { rethrowIfStopped } from '../../base/errors.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { daOf, signedHeaders } from '../../chain/da/headers.ts'
 import type { DaContext } from '../../chain/da/route.ts'
 import { type DaClient, isPruned, wordsOf } from '../../evnode/da.ts'
@@ -22,7 +23,7 @@ export interface AnsweringDa {
 export async function firstThatAnswers(
   context: DaContext,
   hosts: readonly Host[],
-): Promise<AnsweringDa | string> {
+): Promise<AnsweringDa | WhyNot> {
   const whys: string[] = []
   const asked = hosts.map(async (host, i): Promise<AnsweringDa> => {
     const da = await daOf(context, host)
@@ -35,7 +36,7 @@ export async function firstThatAnswers(
     return await Promise.any(asked)
   } catch (all) {
     for (const thrown of (all as AggregateError).errors) rethrowIfStopped(thrown, context.signal)
-    return whys.find(Boolean) ?? 'evha reaches no host from which to ask DA'
+    return new WhyNot(whys.find(Boolean) ?? 'evha reaches no host from which to ask DA')
   }
 }
 
@@ -54,7 +55,7 @@ export async function readBack(
   { da, head }: AnsweringDa,
   floor: number,
   each?: (header: HeaderBlob) => void,
-): Promise<{ readonly from: number; readonly highest: number } | string> {
+): Promise<{ readonly from: number; readonly highest: number } | WhyNot> {
   let [from, highest, isLast] = [head + 1, 0, false]
   while (!isLast && from > Math.max(1, floor, head - heightsMax)) {
     const last = from - 1
@@ -66,7 +67,7 @@ export async function readBack(
       if (headers.kind === 'ok')
         highest = Math.max(highest, ...headers.value.map(({ header }) => header.height))
       else if (isPruned(headers) && height < head) [from, isLast] = [height + 1, true]
-      else return `it does not return its blobs (${wordsOf(headers)})`
+      else return new WhyNot(`it does not return its blobs (${wordsOf(headers)})`)
     }
     if (!isLast) context.passing(`reading DA back from its head: ${head - from + 1} heights so far`)
   }

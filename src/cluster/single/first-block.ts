@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { heightOf } from '../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../chain/lazy.ts'
 import { orLeftToOperator, type Restoring, restoreTried } from '../../host/start-files/start-files.ts'
@@ -25,7 +26,7 @@ export async function firstBlockAlone(
   context: CommonContext,
   host: Host,
   { above, timeoutMs, restore }: Wanted,
-): Promise<number | string> {
+): Promise<number | WhyNot> {
   const { name, unit } = host.spec
   let before = above
   const ends = new Ends(context, host)
@@ -52,7 +53,9 @@ export async function firstBlockAlone(
   })
   if (height !== null) return height
   const why = ends.lastError === '' && told === null ? '' : `; ${exited(ends.lastError)}`
-  return `${name}: no new block within ${timeoutMs / 1000} s${why}; read its log on ${name}: journalctl -u ${unit}`
+  return new WhyNot(
+    `${name}: no new block within ${timeoutMs / 1000} s${why}; read its log on ${name}: journalctl -u ${unit}`,
+  )
 }
 
 /** For `apply`: waits a lazy chain's interval longer, and throws why no block came. A dry run has started no node. */
@@ -67,7 +70,7 @@ export async function awaitFirstBlock(
     ...wanted,
     timeoutMs: wanted.timeoutMs + lazyMs(context),
   }).then((height) => {
-    if (typeof height === 'string') throw stuck(height)
+    if (height instanceof WhyNot) throw stuck(height.why)
     return { height }
   })
   return orLeftToOperator(context, [host], block)

@@ -1,5 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { quoteAll } from '../../base/quote.ts'
+import type { WhyNot } from '../../base/why-not.ts'
 import { unnamedPeers } from '../../check/preflight/answering-peer.ts'
 import { listRuns } from '../../journal/runs.ts'
 import { keptName, rewriteRunbook } from '../../run/rewrite-runbook.ts'
@@ -14,7 +15,7 @@ export interface Change {
   /** The commands for the host, ready to be typed there; for the runbook, the edit. */
   readonly commands: readonly string[]
   readonly undo: string
-  apply(): Promise<string | null>
+  apply(): Promise<WhyNot | null>
 }
 
 /** Writes the sequencer's own full nodes into the runbook. A run works from its own copy, which must never change. */

@@ -1,5 +1,6 @@
 import { changes } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { isHealing, standingAfterFix } from '../../check/cures.ts'
 import { renderRedacted } from '../../remote/render.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -73,7 +74,7 @@ async function fixRound(
       const planned = all.map(({ apply: _, ...listed }) => listed)
       if (planned.length === 0 || !(await consent(planned))) return { report, planned, done: null }
       const done: DoneFix[] = []
-      for (const { apply, ...listed } of all) done.push({ ...listed, failed: await apply() })
+      for (const { apply, ...listed } of all) done.push({ ...listed, failed: (await apply())?.why ?? null })
       return { report, planned, done }
     },
     stateDir,
@@ -102,22 +103,24 @@ function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Chan
   if (fix === undefined) return []
   const on = reached.find(({ spec }) => spec.name === host)
   const commands = fix.commands.map((argv) => renderRedacted(changes('', argv)))
-  const apply = async () => (on === undefined ? `evha is not logged in to ${host}` : applyFix(on, fix))
+  const apply = async () =>
+    on === undefined ? new WhyNot(`evha is not logged in to ${host}`) : applyFix(on, fix)
   return [{ host, what, commands, undo: fix.undo, apply }]
 }
 
 /** Runs one fix up to its first failure; null when all of it succeeded. */
-async function applyFix({ remote }: Host, { commands, stdin }: Fix): Promise<string | null> {
+async function applyFix({ remote }: Host, { commands, stdin }: Fix): Promise<WhyNot | null> {
   for (const [k, argv] of commands.entries()) {
     // A fix may install a package.
     const options = { timeoutMs: 180_000, ...(stdin === undefined || k > 0 ? {} : { stdin }) }
     try {
       const ended = await remote.run(changes(`fix: ${argv.join(' ')}`, argv, options))
-      if (ended.kind === 'unknown') return `not known whether this worked: ${ended.message}`
-      if (ended.exitCode !== 0) return ended.stderr.trim() || `exit ${ended.exitCode ?? ended.signal}`
+      if (ended.kind === 'unknown') return new WhyNot(`not known whether this worked: ${ended.message}`)
+      if (ended.exitCode !== 0)
+        return new WhyNot(ended.stderr.trim() || `exit ${ended.exitCode ?? ended.signal}`)
     } catch (thrown) {
       rethrowUnless(thrown)
-      return thrown.message
+      return new WhyNot(thrown.message)
     }
   }
   return null

@@ -24,11 +24,11 @@ function rows({ rankStores }: Partial<RecoverFacts>): EvidenceRow[] {
 /** A migration begins at the runbook's source, so that must be the sequencer. */
 function nameSource(path: string, node: string): string[] {
   const kept = keptName(path, 'before-recover')
-  const why = rewriteRunbook(path, kept, ({ text }) => withSource(text, node))
+  const failed = rewriteRunbook(path, kept, ({ text }) => withSource(text, node))
   return [
-    why === null
+    failed === null
       ? `${path} now has \`source: ${node}\`; its old text is in ${kept}`
-      : `write \`source: ${node}\` into the runbook: ${why}`,
+      : `write \`source: ${node}\` into the runbook: ${failed.why}`,
   ]
 }
 

@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { hashAt } from '../../chain/head.ts'
 import {
   type ConvergedCluster,
@@ -61,9 +62,9 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     let why = ''
     const timeoutMs = waitFor(measured, blocksTimeoutMs + blocksMin * fact(context, 'check').blockTimeMs)
     const seen = await until(context, { timeoutMs, everyMs: 250 }, async () => {
-      const look = await compared(context, first)
-      if (typeof look === 'object') return look
-      why = look
+      const cluster = await compared(context, first)
+      if (!(cluster instanceof WhyNot)) return cluster
+      why = cluster.why
       return null
     })
     if (seen === null) return notYet(why)
@@ -81,7 +82,7 @@ const firstBlock = (context: Context, timeoutMs: number): Promise<Head | null> =
   })
 
 /** Compares all blocks up to the lowest head. */
-async function compared(context: Context, first: Head): Promise<ConvergedCluster | string> {
+async function compared(context: Context, first: Head): Promise<ConvergedCluster | WhyNot> {
   const seen = await probeMembers(context, context.nodes)
   const head = Math.min(...seen.map(({ height }) => height ?? 0))
   return convergedIn(context, seen, expectedFrom(context, first, Math.max(blocksMin, head) - 2))

@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { timeMsOf } from '../../chain/blocks.ts'
 import { signedHeaders } from '../../chain/da/headers.ts'
 import { type BlockTimes, checkChain } from '../../cluster/converged.ts'
@@ -18,7 +19,7 @@ export async function proveLinkOnDa(context: MigrationContext): Promise<BlockTim
   const { daHeight } = fact(context, 'arm')
   const { height } = fact(context, 'stopSource')
   const da = await firstThatAnswers(context, context.nodes)
-  if (daHeight === null || typeof da === 'string') return null
+  if (daHeight === null || da instanceof WhyNot) return null
   let last: HeaderBlob | undefined
   let first: HeaderBlob | undefined
   for await (const [, headers] of signedHeaders(

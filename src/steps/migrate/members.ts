@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { lazyMs } from '../../chain/lazy.ts'
 import { convergedIn, type Expected } from '../../cluster/converged.ts'
 import { probeMembers } from '../../cluster/members.ts'
@@ -40,7 +41,7 @@ export async function verifyCluster(
   const seen = await probeMembers(context, membersOf(context))
   const counted = seen.filter(({ host }) => leftOut[host.spec.name] === undefined)
   const cluster = await convergedIn(context, counted, expectedOf(context))
-  if (typeof cluster === 'string') return notYet(cluster)
+  if (cluster instanceof WhyNot) return notYet(cluster.why)
   return done({
     ...cluster,
     notVoting: { ...fact(context, 'proveEqual').different, ...leftOut },

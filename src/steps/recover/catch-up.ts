@@ -73,7 +73,9 @@ async function choose(context: RecoverContext) {
   const open = hosts.flatMap((host) => {
     const height = opened[host.spec.name]
     if (typeof height === 'number') return [{ host, height }]
-    context.tell(`${host.spec.name}: its blocks are not compared, because its store does not open: ${height}`)
+    context.tell(
+      `${host.spec.name}: its blocks are not compared, because its store does not open: ${height?.why}`,
+    )
     return []
   })
   const { branches, forkAt, says } = await compare(context, open)

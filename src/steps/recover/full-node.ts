@@ -1,6 +1,7 @@
 // A member's own unit as a full node on its own store. A full node signs nothing.
 
 import { hostPort } from '../../base/host-port.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { counterOf } from '../../chain/da/progress.ts'
 import { heightOf } from '../../chain/head.ts'
 import { updateLauncher } from '../../cluster/single/container.ts'
@@ -73,14 +74,15 @@ const newestLog = async (context: RecoverContext, host: Host) =>
   eventsIn(context, host, (await unitStateOn(context, host)).invocation)
 
 /** Starts a store so that it only serves. Returns its height, or why it does not open. */
-export async function openStore(context: RecoverContext, host: Host): Promise<number | string> {
-  if (!(await startAsFullNode(context, host, null))) return 'its unit does not start'
-  const opened = await until(
-    context,
-    { timeoutMs: opensMs, everyMs: 200 },
-    async () => (await heightOf(context, host)) ?? (lastFatalError(await newestLog(context, host)) || null),
-  )
-  return opened ?? 'its RPC does not answer'
+export async function openStore(context: RecoverContext, host: Host): Promise<number | WhyNot> {
+  if (!(await startAsFullNode(context, host, null))) return new WhyNot('its unit does not start')
+  const opened = await until(context, { timeoutMs: opensMs, everyMs: 200 }, async () => {
+    const height = await heightOf(context, host)
+    if (height !== null) return height
+    const error = lastFatalError(await newestLog(context, host))
+    return error === '' ? null : new WhyNot(error)
+  })
+  return opened ?? new WhyNot('its RPC does not answer')
 }
 
 export interface Wanted {

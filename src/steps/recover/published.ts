@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { heightOf } from '../../chain/head.ts'
 import { daUnseen, firstThatAnswers, readBack } from '../../cluster/single/ask-da.ts'
 import type { Signed } from '../../cluster/single/ranking.ts'
@@ -70,7 +71,7 @@ async function highestOnDa(
   each: (header: HeaderBlob) => void,
 ): Promise<number | Unseen> {
   const da = await firstThatAnswers(context, storesIn(context, seen))
-  const read = typeof da === 'string' ? da : await readBack(context, da, 1, each)
-  if (typeof read === 'string') return daUnseen(read)
+  const read = da instanceof WhyNot ? da : await readBack(context, da, 1, each)
+  if (read instanceof WhyNot) return daUnseen(read.why)
   return read.highest > 0 ? read.highest : daUnseen('evha finds no header of this chain there')
 }

@@ -4,6 +4,7 @@
 
 import { type Command, changes, script, sh } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { counterOf } from '../../chain/da/progress.ts'
 import { startHeightFor } from '../../chain/da/start-height.ts'
 import { heightOf } from '../../chain/head.ts'
@@ -76,7 +77,7 @@ export async function recompute(
   await installCopy(context, host, peers, 0)
   await runOk(context, host, cloneStore('copy its store', host.spec, data))
   const opened = await openStore(context, host)
-  if (typeof opened === 'string') throw stuck(`${name}: its store does not open as a full node: ${opened}`)
+  if (opened instanceof WhyNot) throw stuck(`${name}: its store does not open as a full node: ${opened.why}`)
   const { published = 0, onDa = 0 } = outside === null ? {} : fact(context, 'rankStores')
   const height = Math.max(head, published)
   for (const from of [...depths.map((depth) => head - depth).filter((one) => one > 0), 0]) {

@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { blocksOfAny, longestGapMs } from '../../chain/blocks.ts'
 import { copyRunning, goodFollower } from '../../cluster/copy-running.ts'
 import { letLeaderReadDa } from '../../cluster/first-leader.ts'
@@ -63,9 +64,9 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     if (left.length > 0)
       return notYet(`${left.join(', ')}: the Raft directory with the new list is not in place yet`)
     const timeoutMs = waitFor(measured, wholeTimeoutMs)
-    const whole = await healthyWithin(context, clusterWith(context), { timeoutMs })
-    if (typeof whole === 'string') return notYet(whole)
-    const { leader, voting, head } = whole
+    const healthy = await healthyWithin(context, clusterWith(context), { timeoutMs })
+    if (healthy instanceof WhyNot) return notYet(healthy.why)
+    const { leader, voting, head } = healthy
     const blocks = await blocksOfAny(
       context,
       [context.source, ...context.peers],

@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { healthyWithin } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { backTimeoutMs } from '../../cluster/start.ts'
@@ -24,8 +25,8 @@ export const putOldBack: Step<'putOldBack', RestartFacts> = {
     if (measured !== undefined && (await hasOtherState(context, host)))
       return done({ node, needsRepair: true })
     const timeoutMs = waitFor(measured, backTimeoutMs)
-    const whole = await healthyWithin(context, clusterIn(context), { timeoutMs })
-    return typeof whole === 'string' ? notYet(whole) : done({ node })
+    const healthy = await healthyWithin(context, clusterIn(context), { timeoutMs })
+    return healthy instanceof WhyNot ? notYet(healthy.why) : done({ node })
   },
   keepsJournal: 'first',
 }

@@ -1,6 +1,7 @@
 // A change that all members make at once: they stop at one height, get their files, and start.
 
 import { changes, reads, script } from '../../base/command.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { refuseChanged } from '../../check/preflight/starts/changes.ts'
 import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { healthyWithin, type RunningCluster, waitUntilHealthy } from '../../cluster/healthy.ts'
@@ -307,7 +308,7 @@ export const startOld: Step<'startOld', RestartFacts> = {
     const healthy =
       leftBehind.length === 0 ? await healthyWithin(context, ...(await asStarted(context))) : null
     return done({
-      leftBehind: typeof healthy === 'string' ? [`${healthy}; type \`evha check RUNBOOK\``] : leftBehind,
+      leftBehind: healthy instanceof WhyNot ? [`${healthy.why}; type \`evha check RUNBOOK\``] : leftBehind,
     })
   },
   keepsJournal: 'first',

@@ -1,3 +1,4 @@
+import { WhyNot } from '../../base/why-not.ts'
 import { daWaitReporter, whyNotSubmitted } from '../../cluster/da-turns.ts'
 import { Healer } from '../../cluster/heal.ts'
 import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
@@ -63,7 +64,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     const turn = fact(context, 'chooseNode')
     const timeoutMs = waitFor(measured, backTimeoutMs)
     const healthy = await healthyWithin(context, clusterIn(context), { timeoutMs })
-    if (typeof healthy === 'string') return notYet(healthy)
+    if (healthy instanceof WhyNot) return notYet(healthy.why)
     if (await isUnproved(context))
       return notYet(
         `evha has not yet tested that the guard of ${host.spec.name} can stop its build from signing`,

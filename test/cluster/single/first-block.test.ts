@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { WhyNot } from '../../../src/base/why-not.ts'
 import { firstBlockAlone } from '../../../src/cluster/single/first-block.ts'
 import type { CommonContext } from '../../../src/step/step.ts'
 import { nodeIn } from '../../host/locally.ts'
@@ -29,7 +30,8 @@ async function waitInVain(active: string, log: string, start: Answer = {}) {
     rpc: () => ({ state: () => Promise.resolve({ kind: 'refused' }) }),
   } as unknown as CommonContext
   const host = { spec: { ...nodeIn('/d'), name: 'node-1', unit: 'seq.service' }, remote }
-  const why = await firstBlockAlone(context, host, { above: 7, timeoutMs: 60_000 }).catch(
+  const why = await firstBlockAlone(context, host, { above: 7, timeoutMs: 60_000 }).then(
+    (block) => (block instanceof WhyNot ? block.why : block),
     ({ message }: Error) => message,
   )
   return { why, told, starts: remote.commands.filter(({ says }) => says.startsWith('start')).length }

@@ -1,3 +1,4 @@
+import { WhyNot } from '../../../base/why-not.ts'
 import { readBlock } from '../../../chain/blocks.ts'
 import { type AnsweringDa, daUnseen, firstThatAnswers, readBack } from '../../../cluster/single/ask-da.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
@@ -29,9 +30,9 @@ export async function readDa(
   const deadlineMs = context.now() + patienceMs
   for (;;) {
     const da = await firstThatAnswers(context, [context.source, ...context.peers])
-    const read = typeof da === 'string' ? da : await readToHead(context, da, known)
-    if (typeof read !== 'string') return read
-    if (context.now() >= deadlineMs) return daUnseen(read)
+    const read = da instanceof WhyNot ? da : await readToHead(context, da, known)
+    if (!(read instanceof WhyNot)) return read
+    if (context.now() >= deadlineMs) return daUnseen(read.why)
     await context.sleep(askAgainMs)
   }
 }
@@ -53,10 +54,11 @@ async function readToHead(
   context: MigrationContext,
   da: AnsweringDa,
   before: DaRead,
-): Promise<DaRead | string> {
-  if (da.head < before.upTo - headsApart) return `its height is ${da.head}, lower than ${before.upTo} before`
+): Promise<DaRead | WhyNot> {
+  if (da.head < before.upTo - headsApart)
+    return new WhyNot(`its height is ${da.head}, lower than ${before.upTo} before`)
   const read = await readBack(context, da, before.upTo + 1)
-  if (typeof read === 'string') return read
+  if (read instanceof WhyNot) return read
   return {
     from: read.from <= before.upTo + 1 ? before.from : read.from,
     upTo: Math.max(before.upTo, da.head),

@@ -1,4 +1,5 @@
 import { quorumOf } from '../../../base/quorum.ts'
+import { WhyNot } from '../../../base/why-not.ts'
 import { clusterOf } from '../../../cluster/found.ts'
 import { healthyWithin, waitUntilHealthy } from '../../../cluster/healthy.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
@@ -56,7 +57,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
     if (waiting.length > 0) return notYet(`${waiting.join(', ')}: the old Raft directory is not back yet`)
     const timeoutMs = waitFor(measured, healthyTimeoutMs)
     const healthy = await healthyWithin(context, oldOnes(context), { timeoutMs })
-    if (typeof healthy === 'string') return notYet(healthy)
+    if (healthy instanceof WhyNot) return notYet(healthy.why)
     return done({ isOver: false, over: [], times: times + 1 })
   },
   keepsJournal: 'first',

@@ -1,0 +1,8 @@
+/** The result of a reading or a wait that got no value. The caller decides whether to go on, wait longer, or fail. */
+export class WhyNot {
+  readonly why: string
+
+  constructor(why: string) {
+    this.why = why
+  }
+}
