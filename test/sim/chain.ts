@@ -54,6 +54,11 @@ export class Chain {
     return block
   }
 
+  /** Keeps a block that was just signed from DA. */
+  withhold(block: Signed): void {
+    this.#pending = this.#pending.filter((one) => one !== block)
+  }
+
   onTop(top: Signed, below: Store | null): Store {
     const key = `${top.hash} ${below?.id ?? 0}`
     const known = this.#stores.get(key)

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { guardFiles } from '../../src/host/guard/member-guard.ts'
 import { heightOf } from './chain.ts'
 import { discard, installDisks } from './disk.ts'
+import { takeGuardsOut } from './guard/take-out.ts'
 import { judgeEnd } from './judge-end.ts'
 import { toItsEnd } from './lost.ts'
 import { cutPower } from './power-cut.ts'
@@ -13,16 +14,6 @@ const seeds = [1, 2, 3, 4, 5, 6, 7, 8]
 
 /** Its longest reboot is 20 s. */
 const backMs = 90_000
-
-function takeGuardsOut({ hosts }: Sim): void {
-  for (const { files, spec, systemd } of hosts) {
-    const { dropIn, guard, kept, volatile } = guardFiles(spec)
-    const watch = systemd.service(guard)
-    if (watch !== null) systemd.stop(watch)
-    for (const path of [dropIn, kept, volatile]) files.remove(path)
-    systemd.reload()
-  }
-}
 
 /** Migrates, does the work, and judges the end. */
 async function afterMigration(

@@ -61,8 +61,8 @@ function waysOn(
   const wait = cures === '' ? '`evha resume` continues by itself' : `${cures}; then \`evha resume\``
   const again =
     above === null
-      ? 'a block that is in a Raft log but in no store may be signed a second time'
-      : `block ${above.height}, which no store has, may be signed a second time`
+      ? 'a block that Raft never committed may be signed a second time, as at any failover'
+      : `block ${above.height}, which no store has, may be signed a second time if Raft never committed it`
   const next = (ranked?.target ?? 0) + 1
   return [
     ['to wait', `${wait}. No risk; the chain is down until then`],
