@@ -46,8 +46,8 @@ const ground: readonly World[] = [
     breaks: 'mount -t tmpfs -o size=1m full /var/lib',
     mends: 'umount /var/lib',
     level: 'blocks',
-    says: /^only [\d.]+ \w+ are free at \/var\/lib\/ev-node$/,
-    cure: /^make room: .*; df -h \/var\/lib\/ev-node$/,
+    says: /^only [\d.]+ \w+ are free at (\S+, )*\/var\/lib\/ev-node(, \S+)*$/,
+    cure: /^make room: .*; df -h (\S+ )*\/var\/lib\/ev-node( \S+)*$/,
   },
   {
     world: 'a full disk for the Raft directory',

@@ -50,19 +50,26 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
         `test -w ${dir} fails, or sync ${dir}`,
       ),
     ),
-    ...Object.entries(resources.free)
-      .filter(([dir, bytes]) => bytes < roomBytes && !resources.readOnly.includes(dir))
-      .map(([dir, bytes]) =>
-        blocks(
-          'disk-full',
-          spec.name,
-          `only ${sizeInWords(bytes)} are free at ${dir}`,
-          'a node that cannot write stops, and so does a step of evha',
-          `make room: at least ${sizeInWords(roomBytes)}; df -h ${dir}`,
-          `df -P ${dir}`,
-        ),
-      ),
+    ...fullDisks(spec, resources),
   ]
+}
+
+/** Directories with the same free space are taken to lie on one disk, which is one problem. */
+function fullDisks({ name }: NodeSpec, { free, readOnly }: HostResources): RawFinding[] {
+  const full = Object.entries(free)
+    .filter(([dir, bytes]) => bytes < roomBytes && !readOnly.includes(dir))
+    .map(([dir, bytes]) => ({ dir, left: sizeInWords(bytes) }))
+  return [...new Set(full.map(({ left }) => left))].map((left) => {
+    const dirs = full.flatMap((one) => (one.left === left ? [one.dir] : []))
+    return blocks(
+      'disk-full',
+      name,
+      `only ${left} are free at ${dirs.join(', ')}`,
+      'a node that cannot write stops, and so does a step of evha',
+      `make room: at least ${sizeInWords(roomBytes)}; df -h ${dirs.join(' ')}`,
+      `df -P ${dirs.join(' ')}`,
+    )
+  })
 }
 
 /** A clock that nothing keeps in sync. */

@@ -95,6 +95,11 @@ test('a healthy host has no finding', () => {
 
 test.each<[string, Partial<HostResources>, RegExp]>([
   ['a read-only file system', { readOnly: ['/var'] }, /^blocks: \/var cannot be written/],
+  [
+    'one full disk below three directories',
+    { free: { '/d/evha': 0, '/d/home': 0, '/d/raft': 0 } },
+    /^blocks: only 0 bytes are free at \/d\/evha, \/d\/home, \/d\/raft/,
+  ],
   ['a full disk', { free: { '/d/evha': 1_000 } }, /^blocks: only 1000 bytes are free at \/d\/evha/],
   [
     'a busy Raft port',
