@@ -29,6 +29,9 @@ const settings: Readonly<Record<number, string>> = {
   243: 'LoadCredential=',
 }
 
+/** The signals that end a program whose file is cut short, or was built for another processor. */
+const crashes: Readonly<Record<number, string>> = { 4: 'SIGILL', 7: 'SIGBUS', 11: 'SIGSEGV' }
+
 /** Finds out why a start failed; `said` is the output of systemctl. */
 export async function whyNotStarted(
   context: CommonContext,
@@ -61,6 +64,11 @@ export function readStartFailure(unit: string, said: string, inspected: string):
   const { written, status } = failed
   if (/^Result=timeout$/m.test(shown))
     return { why: `${written} did not end in time`, cure: 'find out what it waits for' }
+  if (failed.killed && crashes[status] !== undefined)
+    return {
+      why: `${written} crashed with ${crashes[status]}`,
+      cure: 'install that program again, because its file may be incomplete or built for another processor',
+    }
   if (settings[status] !== undefined) {
     const named = ofSystemd.join('\n').match(/status=\d+\/[A-Z_]+/)?.[0] ?? `status=${status}`
     return { why: `${setUp ?? written} (${named})`, cure: have(settings[status]) }

@@ -102,6 +102,19 @@ test.each([
     /^find out what it waits for$/,
   ],
   [
+    'a binary that is only half copied',
+    failed,
+    looked(
+      [
+        'Result=core-dump',
+        command('ExecStart', '/usr/local/bin/testapp start', 'code=dumped ; status=11/SEGV'),
+      ],
+      [],
+    ),
+    'ExecStart=/usr/local/bin/testapp start crashed with SIGSEGV',
+    /^install that program again/,
+  ],
+  [
     'an assertion',
     'Assertion failed on job for evha-frame-node-2.service.\n',
     looked(['Result=success', rest], []),
