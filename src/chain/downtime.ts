@@ -11,6 +11,9 @@ export const downtimeBetween = (last: ReadBlock, first: ReadBlock): Downtime => 
   firstBlockTimeMs: first.timeMs,
 })
 
+/** A block that has just been made is at most this old when evha reads it. */
+const newBlockMs = 30_000
+
 /**
  * The downtime of a single sequencer that started again at this height; null when the node does not return the blocks.
  * A node that was killed with a pending block makes that block first, with its old time (node.md: Path of a block).
@@ -25,7 +28,10 @@ export async function downtimeAfter(
   if (last === undefined || first === undefined) return null
   const pauseMs = first.timeMs - last.timeMs
   const blockTimeMs = context.facts.check?.blockTimeMs ?? 0
-  if (pauseMs > 2 * blockTimeMs) return downtimeBetween(last, first)
+  const lazyMs = context.facts.check?.lazyIntervalMs ?? 0
+  if (pauseMs > lazyMs + 2 * blockTimeMs) return downtimeBetween(last, first)
+  // The next block of a lazy chain may be minutes away, so its time does not show when a pending block was made.
+  if (lazyMs > 0) return context.now() - first.timeMs > newBlockMs ? null : downtimeBetween(last, first)
   const waits = { timeoutMs: stallMs({ blockTimeMs }), everyMs: 100 }
   const second = await until(context, waits, () => readBlock(context, host, height + 2))
   if (second === null) return null

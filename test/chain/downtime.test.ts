@@ -5,7 +5,7 @@ import type { Host } from '../../src/step/step.ts'
 type Context = Parameters<typeof downtimeAfter>[0]
 
 /** A sequencer with blocks of 1 s, whose blocks from 100 on have these times. It serves each one from its time on. */
-function sequencerWith(timesMs: readonly number[], nowMs: number): Context {
+function sequencerWith(timesMs: readonly number[], nowMs: number, lazyIntervalMs = 0): Context {
   let clockMs = nowMs
   const block = async (height: number) => {
     const timeMs = timesMs[height - 100]
@@ -14,7 +14,7 @@ function sequencerWith(timesMs: readonly number[], nowMs: number): Context {
       : { kind: 'ok', value: { header: { height, timeNs: String(timeMs * 1_000_000) } } }
   }
   return {
-    facts: { check: { blockTimeMs: 1_000 } },
+    facts: { check: { blockTimeMs: 1_000, lazyIntervalMs } },
     dryRun: false,
     signal: new AbortController().signal,
     now: () => clockMs,
@@ -36,4 +36,13 @@ test.each<[string, number[], number, [lastHeight: number, ms: number] | null]>([
 ])('the downtime of a sequencer that started again: %s', async (_, timesMs, nowMs, expected) => {
   const seen = await downtimeAfter(sequencerWith(timesMs, nowMs), {} as Host, 100)
   expect(seen && [seen.lastHeight, seen.firstBlockTimeMs - seen.lastBlockTimeMs]).toEqual(expected)
+})
+
+test.each<[string, number[], number, number | null]>([
+  ['a block that has just been made ends it', [0, 9_000], 10_000, 9_000],
+  ['a pause above the lazy interval is no pending block', [0, 200_000], 400_000, 200_000],
+  ['it is unknown after a pending block', [0, 60_000], 200_000, null],
+])('the downtime of a lazy sequencer: %s', async (_, timesMs, nowMs, expected) => {
+  const seen = await downtimeAfter(sequencerWith(timesMs, nowMs, 60_000), {} as Host, 100)
+  expect(seen && seen.firstBlockTimeMs - seen.lastBlockTimeMs).toBe(expected)
 })
