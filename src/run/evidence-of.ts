@@ -106,7 +106,7 @@ function cluster({ proveEqual, soak, verifyElection }: Partial<MigrationFacts>):
     ['voting', seen.voting.join(', ')],
     ['not voting', named(seen.notVoting)],
     ['first cluster block', String(seen.firstClusterHeight)],
-    ['hash link', seen.hashContinuity ? 'unbroken' : 'BROKEN'],
+    ['block hashes', seen.hashContinuity ? 'unbroken' : 'BROKEN'],
     ['head at the end', String(seen.head)],
     ...replayRow(verifyElection?.replayed, proveEqual?.replay),
     ...clientRows(seen.clients),

@@ -41,7 +41,7 @@ test('a stall and the restarts after the commit are at the finish gate and in th
     },
   }))
 
-test('the cutover gate stays shut while a host is too slow for the window, and the sequencer keeps running', () =>
+test('the cutover gate stays shut while a host is too slow for the cutover, and the sequencer keeps running', () =>
   holds({
     verb: 'migrate',
     at: { state: 'gate.cutover', nth: 1 },

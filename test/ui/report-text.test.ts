@@ -28,7 +28,7 @@ lab-chain was migrated from a single sequencer to a cluster. Seen 2026-01-31 12:
 | evha's own part | 312 ms |
 | predicted downtime | 4.9 s |
 | voting members | 5 of 5 |
-| hash link | unbroken |
+| block hashes | unbroken |
 | heights signed twice | none |
 | copied while the chain ran | 1.4 GiB (1503238553 bytes) |
 | copied during the downtime | 912 bytes |
@@ -102,7 +102,7 @@ test('a missing measurement gets no value', () => {
     'first cluster height',
     'downtime',
     'voting members',
-    'hash link',
+    'block hashes',
     'heights signed twice',
   ])
     expect(text).toContain(`| ${label} | not measured |`)
@@ -112,7 +112,7 @@ test('a missing measurement gets no value', () => {
 })
 
 test.each([
-  ['a broken hash link', { hashContinuity: false }, '| hash link | BROKEN |'],
+  ['a broken hash link', { hashContinuity: false }, '| block hashes | BROKEN |'],
   ['heights signed twice', { forks: [7, 9] }, '| heights signed twice | 7, 9 |'],
   ['stand-ins', { standIn: true }, 'The nodes were simulated by the lab'],
   [

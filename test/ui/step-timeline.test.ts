@@ -25,7 +25,7 @@ test('the steps are in groups, and each gate is in the group that it opens or en
     headings('check', 'gate.cutover', 'window.arm', 'gate.commit', 'commit.rest', 'soak', 'gate.finish'),
   ).toEqual([
     'Preparation, while the chain runs',
-    'The window',
+    'The cutover',
     'After the point of no return: the cluster runs',
   ])
   expect(headings('gate.rollback', 'rollback.rank', 'gate.unseen', 'rollback.restore')).toEqual([

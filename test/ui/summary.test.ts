@@ -12,7 +12,7 @@ Seen 2026-01-31 12:03:04 UTC: the cluster produces, block 48300: 5 of 5 nodes an
   evha's own part       312 ms
   predicted downtime    4.9 s
   voting members        5 of 5
-  hash link             unbroken
+  block hashes          unbroken
   heights signed twice  none
 `)
 })

@@ -24,7 +24,7 @@ durable=$1 volatile=$2 boot=$3 lock=$4 key=$5
 shift 5
 if [ -e "$durable" ] || [ -e "$volatile" ]; then echo 'the permit for single mode stands again'; exit ${sourceChanged}; fi
 if [ -e "$key" ]; then echo 'the key is in its place again'; exit ${sourceChanged}; fi
-if [ "$(boot_id)" != "$boot" ]; then echo 'rebooted inside the window'; exit ${sourceChanged}; fi
+if [ "$(boot_id)" != "$boot" ]; then echo 'rebooted during the cutover'; exit ${sourceChanged}; fi
 if flock -n "$lock" true; then echo 'the guard of the store is gone'; exit ${sourceChanged}; fi
 "$@"`,
       `${dirs.durable}/single`,

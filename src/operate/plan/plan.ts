@@ -99,7 +99,7 @@ function unknownIn(facts: Partial<MigrationFacts>, check: MigrationFacts['check'
       ? ['the round trip between the hosts: Raft gets the timing of a near network']
       : []),
     `the last block of the single sequencer: this was planned at block ${head.height}`,
-    'the size of the last copy and the length of the window: measured during the copy, shown at the cutover gate',
+    'the size of the last copy and the downtime: measured during the copy, shown at the cutover gate',
     'the files that change or disappear during the copy: later passes copy or remove only those',
     'whether every peer will have the same content: the plan assumes it; evha does not start a peer that differs',
     'the id of the run (paths have RUN instead), and the stamps and names that contain it',

@@ -80,6 +80,6 @@ export class Forecast {
       !committed && end > deadlineMs
         ? ', too late: the run goes back by itself when the downtime budget is used up'
         : ''
-    return `window: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)}; first cluster block predicted at ${seconds(end - beganMs)}${over}`
+    return `downtime: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)}; first cluster block predicted at ${seconds(end - beganMs)}${over}`
   }
 }

@@ -33,7 +33,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
   name: 'seeBlocks',
   withoutLost: 'any',
   plan: ({ nodes }) => [
-    `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; a node that does not join is restarted, at most twice`,
+    `on each of ${nodes.length} nodes: check that the process runs, that its RPC answers, that one node leads, and that its height rises; restart a node that does not join, at most twice`,
     'make one member the leader once, to test that its guard can stop this build from signing',
     `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,
     ...(nodes.some(({ spec }) => drivesClient(spec)) ? [meshPlan] : []),

@@ -17,11 +17,11 @@ export const seedData: MigrationStep<'seedData'> = {
     return [
       ...clientCopy.plan(context),
       ...(hasClients(context) ? warmUp.plan(context) : []),
-      `copy the data of ${source.spec.name} to ${peers.length} peers while the chain runs, without holes, then copy the changes`,
+      `copy the data of ${source.spec.name} to ${peers.length} peers while the chain runs, and then copy what has changed meanwhile`,
       ...(runbook.copy.via === 'relay'
         ? []
         : [
-            `${runbook.copy.via === 'direct' ? '' : 'where that is much: '}from host to host, by a key made on ${source.spec.name} and one line in the authorized_keys of each peer, both removed after it`,
+            `${runbook.copy.via === 'direct' ? '' : 'if the data is large, '}copy from host to host: ${source.spec.name} gets a temporary SSH key, which each peer accepts until the copy has ended`,
           ]),
     ]
   },

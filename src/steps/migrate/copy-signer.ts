@@ -21,7 +21,7 @@ export const copySigner: MigrationStep<'copySigner'> = {
   plan: ({ source, peers }) => [
     source.spec.kms !== undefined
       ? 'copy nothing: the KMS holds the key'
-      : `stream signer.json from ${source.spec.name} to ${peers.map((peer) => peer.spec.name).join(', ')} and compare digests`,
+      : `copy the signing key, signer.json, from ${source.spec.name} to ${peers.map((peer) => peer.spec.name).join(', ')}, and compare the checksums`,
   ],
   precheck: refuseWrongKey,
   apply: async (context) => {

@@ -19,8 +19,8 @@ export const finish: MigrationStep<'finish'> = {
   name: 'finish',
   withoutLost: 'any',
   plan: ({ nodes, source }) => [
-    `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in; let the unit start only with a member's configuration`,
-    `remove the staged files on ${source.spec.name}; its old unit and config stay in ${kept(source.spec).unit.replace(/\/[^/]*$/, '')}`,
+    `on ${nodes.length} nodes: make the fence a part of the unit, so that it starts only as a member of this cluster`,
+    `remove the migration's working files on ${source.spec.name}; its old unit and config stay in ${kept(source.spec).unit.replace(/\/[^/]*$/, '')}`,
   ],
   apply: async (context) => {
     await onEach(membersHere(context), (host) => makePermanent(context, host))

@@ -17,8 +17,8 @@ import { verifyHosts } from './prepare/verify-hosts.ts'
 export const preparePeers: MigrationStep<'preparePeers'> = {
   name: 'preparePeers',
   plan: ({ peers, source }) => [
-    `on ${peers.map((peer) => peer.spec.name).join(', ')}: directories, environment files of the unit that they lack, genesis, a node key of their own, merged evnode.yaml, unit with the permit's drop-in, disabled; the member's guard; the dead-man's unit, not armed`,
-    `on ${source.spec.name}: permit and drop-in for single mode, and a guard that waits for the commit; config and unit of the member are staged beside the live ones`,
+    `on ${peers.map((peer) => peer.spec.name).join(', ')}: install the genesis, evnode.yaml, a node key, the node's unit with its environment files, the guard and the dead-man switch; start none of them`,
+    `on ${source.spec.name}: let the unit start only with evha's permit, and give it that permit; install the guard, and put the member's files beside the live ones without using them`,
   ],
   precheck: refuseStaleInspection,
   apply: async (context) => {

@@ -21,7 +21,7 @@ export const soak: MigrationStep<'soak'> = {
   plan: ({ runbook }) => [
     "let each unit start only with a member's configuration, and with the volumes of its store",
     "let only members reach Raft's port, and only members and proxies the forwarders",
-    `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
+    `watch every node and DA for ${runbook.window.soakSeconds} s, to see that blocks come and that no height is signed twice`,
   ],
   apply: async (context) => {
     await protectMembers(context)

@@ -16,10 +16,10 @@ import { untilDone } from './until-done.ts'
 export const verifyElection: MigrationStep<'verifyElection'> = {
   name: 'verifyElection',
   plan: ({ nodes, source, facts }) => [
-    `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance`,
-    'a member that does not join is restarted, at most twice, while a majority of others has a leader',
-    'a leader that was elected before it had read DA is restarted once',
-    `the last block of ${source.spec.name} has the same hash everywhere and the first block of the cluster links to it`,
+    `on each of ${nodes.length} nodes: check that the process runs, that its RPC answers, that one node leads, and that its height rises`,
+    'restart a member that does not join, at most twice, and only while the others have a leader',
+    'restart a leader once if it was elected before it had read DA',
+    `check that every member has the last block of ${source.spec.name}, and that the cluster's first block follows it`,
     ...(facts.check?.execution === undefined
       ? []
       : [

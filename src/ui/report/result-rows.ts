@@ -182,7 +182,7 @@ export function hasResult(report: Report): boolean {
 const number = (value: number | null) => (value === null ? unknown : String(value))
 const span = (ms: number | null) => (ms === null ? unknown : duration(ms))
 
-const [linkLabel, forksLabel] = ['hash link', 'heights signed twice']
+const [linkLabel, forksLabel] = ['block hashes', 'heights signed twice']
 
 /** The labels of the rows that show harm to the chain. */
 export const harmedRows = (report: Report): string[] => [

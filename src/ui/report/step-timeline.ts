@@ -13,8 +13,8 @@ interface Stretch {
 
 const titles: Readonly<Record<Meaning['within'], string>> = {
   prepare: 'Preparation, while the chain runs',
-  window: 'The window',
-  commit: 'The window',
+  window: 'The cutover',
+  commit: 'The cutover',
   after: 'After the point of no return: the cluster runs',
   abort: 'The way back to the single sequencer',
   rollback: 'The rollback',

@@ -12,7 +12,7 @@ export interface Graph {
 export const phases: Readonly<Record<Phase, string>> = {
   prepare: 'Preparing, while the chain runs',
   gate: 'The gates: each waits for the chain id',
-  window: 'The window: the chain is down, and every failure leads back',
+  window: 'The cutover: the chain is down, and every failure leads back',
   commit: 'The decision, and the start of the cluster',
   after: 'The cluster runs: checking, watching, finishing',
   abort: 'The way back before the point of no return',

@@ -61,7 +61,7 @@ test('nothing is decided on a source that changed at the last moment', async () 
     expect(said.stdout.trim()).toBe(why)
     expect(stands(spec)).toBe('open')
   }
-  refused('another-boot', 'rebooted inside the window')
+  refused('another-boot', 'rebooted during the cutover')
   for (const lasting of ['durable', 'volatile'] as const) {
     locally(givePermit(spec, 'single', lasting))
     refused('this-boot', 'the permit for single mode stands again')

@@ -18,9 +18,9 @@ export const arm: MigrationStep<'arm'> = {
   name: 'arm',
   keepsJournal: 'first',
   plan: ({ source, nodes, runbook }) => [
-    "set each member's DA start height to that of the sequencer's last included block",
-    `write "open" into the decision file on ${source.spec.name}`,
-    `arm the dead-man switches on ${nodes.length} nodes: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation each goes back by itself`,
+    "let each member begin to read DA where the sequencer's last included block is",
+    `note on ${source.spec.name} that a cutover has begun: its decision file says "open"`,
+    `arm the dead-man switches on ${nodes.length} nodes: after ${runbook.window.deadManSeconds} s without a heartbeat from this workstation, the hosts start the old sequencer again`,
   ],
   apply: async (context) => {
     const daPause = await pauseDaSubmissions(context)

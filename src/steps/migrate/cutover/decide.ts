@@ -13,7 +13,7 @@ export const decide: MigrationStep<'decide'> = {
   name: 'decide',
   plan: ({ source }) => [
     `check the fence, the store's lock, reboots, the waiting members, disk space and ports once more, within ${roundMaxMs} ms`,
-    'disarm the dead-man switches of the waiting nodes for good, so that none stops a member after the decision, and make their permits durable',
+    'disarm the dead-man switches of the waiting members, so that none is stopped after the commit, and let those members start after a reboot',
     'check that a majority of the hosts has stored the journal',
     `change the decision file on ${source.spec.name} from open to committed, unless that host has rebooted, or has lost its fence or the store's lock`,
   ],

@@ -16,8 +16,8 @@ import { verifyFenced } from './try-the-fence.ts'
 export const fence: MigrationStep<'fence'> = {
   name: 'fence',
   plan: ({ source }) => [
-    `take the single permit of ${source.spec.unit} on ${source.spec.name}: the running process stays, but no new start succeeds`,
-    `rename its key, so that a node started without the unit finds none, after a reboot too`,
+    `remove the permit of ${source.spec.unit} on ${source.spec.name}: the sequencer keeps running, but systemd refuses to start it again`,
+    `rename its signing key, so that a node that is started by hand cannot sign`,
   ],
   precheck: async (context) => {
     const { source } = context

@@ -11,7 +11,7 @@ import { handed } from './handovers.ts'
 export const finalSync: MigrationStep<'finalSync'> = {
   name: 'finalSync',
   plan: (context) => [
-    `copy what changed since the last pass to ${context.peers.length} peers, under their store locks`,
+    `copy what changed since the last pass to ${context.peers.length} peers, whose stores are locked meanwhile`,
     ...(hasClients(context)
       ? [
           'meanwhile stop the full nodes of the peers and check that they are gone: each execution client may have only one node',

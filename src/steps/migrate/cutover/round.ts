@@ -84,7 +84,7 @@ export async function measureOnce(context: MigrationContext, warm: Warm): Promis
     throw stuck(`${source.spec.name}: the process that held the lock on the store is gone`)
   const noted = fact(context, 'arm').bootIds
   const rebooted = Object.keys(noted).filter((name) => inspections[name]?.bootId !== noted[name])
-  if (rebooted.length > 0) throw stuck(`${rebooted.join(', ')}: rebooted inside the window`)
+  if (rebooted.length > 0) throw stuck(`${rebooted.join(', ')}: rebooted during the cutover`)
 }
 
 /**

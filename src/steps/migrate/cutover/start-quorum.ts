@@ -16,7 +16,7 @@ import { startPeer } from './start-peer.ts'
 export const startQuorum: MigrationStep<'startQuorum'> = {
   name: 'startQuorum',
   plan: ({ quorum }) => [
-    `make the permits of the waiting nodes durable, and start one more peer: with ${quorum} of them the cluster elects a leader and produces`,
+    `start one more peer: ${quorum} members are a majority, so they elect a leader and make blocks`,
   ],
   apply: async (context) => {
     // Once a majority has the commit in its journal, the way forward no longer needs the source.

@@ -16,7 +16,7 @@ export const startRest: MigrationStep<'startRest'> = {
   name: 'startRest',
   plan: ({ source }) => [
     'start the remaining peers, and enable the units of all',
-    `replace config and unit of ${source.spec.name} by the staged ones, keep the old ones, restore its key, and start it as a member`,
+    `start ${source.spec.name} as a member, with its key and the member's files; keep its old files for a rollback`,
   ],
   apply: async (context) => {
     const peers = hostsNamed(context, fact(context, 'proveEqual').equal)

@@ -24,7 +24,7 @@ export const stopSource: MigrationStep<'stopSource'> = {
   plan: ({ source, runbook }) => [
     ...holdInWords(runbook),
     `stop ${source.spec.unit} on ${source.spec.name} right after a block, check that it stopped cleanly, and read the last block from its log or its store`,
-    `hold the store's lock on ${source.spec.name} until the decision`,
+    `lock the store on ${source.spec.name} until the commit, so that no node can open it`,
   ],
   apply: async (context) => {
     const ahead = await workAheadOfStop(context)

@@ -17,9 +17,9 @@ import { startingOf } from './start-peer.ts'
 export const warmPeers: MigrationStep<'warmPeers'> = {
   name: 'warmPeers',
   plan: ({ quorum }) => [
-    `start ${quorum - 1} peers in Raft mode, with permits that do not survive a reboot; they are no majority, and make no blocks`,
+    `start ${quorum - 1} peers as Raft members; they are no majority, so they make no blocks, and a reboot does not start them again`,
     "read the height of a copy that is not running: it must end with the last block in the sequencer's log",
-    'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
+    'disarm the dead-man switches of the other peers, whose nodes start only after the commit',
   ],
   apply: async (context) => {
     // The round of an earlier try must not count for this one.

@@ -27,11 +27,11 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     ...(hasClients(context) ? [meshPlan] : []),
     ...(context.runbook.traffic.route === null
       ? []
-      : ['install the proxies, and try that each finds the sequencer and holds a request']),
+      : ['install the proxies, and test that each finds the sequencer and can hold a request']),
     'check the disk space of every host, and the ports of every peer',
-    'show what has changed on the hosts, and prepare the members again with it; try that each member can start, and the sequencer too',
+    'show what has changed on the hosts, and prepare the members again with it; test that each member and the sequencer can start',
     "ask each member's DA node with the member's token whether it may submit",
-    'read the head, predict the window part by part, compare it with the budget',
+    'predict the downtime, and compare it with the budget',
   ],
   apply: async (given) => {
     // A full disk or a taken port would fail the trials with a less clear error.

@@ -124,7 +124,7 @@ export const withColdClient = (parts: readonly PredictedPart[]): readonly Predic
   )
 
 export const openingInWords = ({ tables, ms, source }: Opening) =>
-  `the node opens and closes ${tables} tables in ${seconds(ms)} (${source}), and the window has that twice`
+  `the node opens and closes ${tables} tables in ${seconds(ms)} (${source}), and does so twice during the downtime`
 
 /**
  * The parts with the replay that is really left instead of the predicted one: the chain is down, so it is known.

@@ -25,7 +25,7 @@ export async function readDa(
 ): Promise<DaRead | Unseen> {
   const first = before === null ? await firstHeight(context) : before.upTo + 1
   if (first === null)
-    return daUnseen('evha did not see the position of this chain on DA when the window opened')
+    return daUnseen('evha did not see the position of this chain on DA when the cutover began')
   const known = before ?? { from: first, upTo: first - 1, highest: 0 }
   const deadlineMs = context.now() + patienceMs
   for (;;) {

@@ -33,7 +33,7 @@ test.each<[string, Readonly<Record<string, Shown>>, RegExp]>([
     { 'node-5': { active: 'active' } },
     /^node-5: .* runs, but evha did not start it/,
   ],
-  ['a host rebooted', { 'node-4': { boot: 'x' } }, /^node-4: rebooted inside the window/],
+  ['a host rebooted', { 'node-4': { boot: 'x' } }, /^node-4: rebooted during the cutover/],
   [
     'a warm host without room',
     { 'node-2': { ground: 'free 1 /d/home\n' } },
