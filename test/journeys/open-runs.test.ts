@@ -8,7 +8,7 @@ import { slowDown } from '../embedded/chain.ts'
 import type { Lab } from '../embedded/lab.ts'
 import { giveSystemdRun, hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { makesBlocks, submitsHead } from '../site/blocks.ts'
-import { journey } from '../site/journey.ts'
+import { journey, type Stage } from '../site/journey.ts'
 import { ends, goesAlone, type Line, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
 import { onLab, onlyIf } from '../site/set-ups.ts'
 import { did, invocationOn, onAll } from '../site/site.ts'
@@ -29,15 +29,42 @@ function upgradeTo(lab: Lab, build: Build): string {
 
 const three = onlyIf(hasReleased(releases.first), onLab(3))
 
-journey('open runs', { setUps: { three, rollback: three } }, (stage, setUp) => {
+/** Returns the id of the run. The first release starts its trial node with a program that the lab lacks. */
+async function migrationLeftBy(commit: string, lab: Lab, ...gates: string[]): Promise<string> {
+  if (commit !== releases.first) return leftBy(commit, lab, 'migrate RUNBOOK', ...gates)
+  await onAll(lab, 'cp bin/systemd-run bin/systemd-run.own')
+  giveSystemdRun(lab)
+  const run = await leftBy(commit, lab, 'migrate RUNBOOK', ...gates)
+  await onAll(lab, 'mv bin/systemd-run.own bin/systemd-run')
+  return run
+}
+
+function bothWaysFromFinishGate(stage: Stage<Lab>, commit: string): void {
+  stage('its migration is rolled back from the finish gate', async (lab) => {
+    await slowDown(lab)
+    const run = await migrationLeftBy(commit, lab, ...toFinishGate)
+    expect(await goesAlone(lab, 'rollback', 'rollback')).toMatchObject({ run, outcome: 'rolledBack' })
+    await submitsHead(lab, 'node-1')
+    // The release cannot read what today's evha has added to this journal.
+    rmSync(join(lab.stateDir, 'runs', run), { recursive: true })
+  })
+
+  stage('its next migration is finished from that gate', async (lab) => {
+    const run = await migrationLeftBy(commit, lab, ...toFinishGate)
+    expect((await migrates(lab, 'resume')).run).toBe(run)
+  })
+}
+
+const setUps = Object.fromEntries(['three', ...Object.values(releases)].map((name) => [name, three]))
+
+journey('open runs', { setUps }, (stage, setUp) => {
+  if (setUp !== 'three') return bothWaysFromFinishGate(stage, setUp)
   let source = ''
 
   stage(`a migration of ${releases.first} goes from the cutover gate to its end`, async (lab) => {
     await slowDown(lab)
-    await onAll(lab, 'cp bin/systemd-run bin/systemd-run.own; cp bin/testapp bin/usual')
-    giveSystemdRun(lab)
-    const run = await leftBy(releases.first, lab, 'migrate RUNBOOK')
-    await onAll(lab, 'mv bin/systemd-run.own bin/systemd-run')
+    await onAll(lab, 'cp bin/testapp bin/usual')
+    const run = await migrationLeftBy(releases.first, lab)
     expect((await migrates(lab, 'resume')).run).toBe(run)
   })
 
@@ -121,11 +148,4 @@ journey('open runs', { setUps: { three, rollback: three } }, (stage, setUp) => {
     })
     expect(new Set(await onAll(lab, 'cat bin/testapp'))).toEqual(new Set([textOf('good')]))
   })
-
-  if (setUp === 'rollback')
-    stage(`a migration of ${releases.fourth} is rolled back from the finish gate`, async (lab) => {
-      const run = await leftBy(releases.fourth, lab, 'migrate RUNBOOK', ...toFinishGate)
-      expect(await goesAlone(lab, 'rollback', 'rollback')).toMatchObject({ run, outcome: 'rolledBack' })
-      await submitsHead(lab, source)
-    })
 })
