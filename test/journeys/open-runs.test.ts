@@ -8,7 +8,7 @@ import { slowDown } from '../embedded/chain.ts'
 import type { Lab } from '../embedded/lab.ts'
 import { giveSystemdRun, hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { makesBlocks, submitsHead } from '../site/blocks.ts'
-import { journey, type Stage } from '../site/journey.ts'
+import { journey } from '../site/journey.ts'
 import { ends, goesAlone, type Line, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
 import { onLab, onlyIf } from '../site/set-ups.ts'
 import { did, invocationOn, onAll } from '../site/site.ts'
@@ -39,26 +39,34 @@ async function migrationLeftBy(commit: string, lab: Lab, ...gates: string[]): Pr
   return run
 }
 
-function bothWaysFromFinishGate(stage: Stage<Lab>, commit: string): void {
-  stage('its migration is rolled back from the finish gate', async (lab) => {
-    await slowDown(lab)
-    const run = await migrationLeftBy(commit, lab, ...toFinishGate)
-    expect(await goesAlone(lab, 'rollback', 'rollback')).toMatchObject({ run, outcome: 'rolledBack' })
+const ways = {
+  rollback: async (lab: Lab) => {
+    const report = await goesAlone(lab, 'rollback', 'rollback')
+    expect(report.outcome).toBe('rolledBack')
     await submitsHead(lab, 'node-1')
-    // The release cannot read what today's evha has added to this journal.
-    rmSync(join(lab.stateDir, 'runs', run), { recursive: true })
-  })
-
-  stage('its next migration is finished from that gate', async (lab) => {
-    const run = await migrationLeftBy(commit, lab, ...toFinishGate)
-    expect((await migrates(lab, 'resume')).run).toBe(run)
-  })
+    return report
+  },
+  finish: (lab: Lab) => migrates(lab, 'resume'),
 }
 
-const setUps = Object.fromEntries(['three', ...Object.values(releases)].map((name) => [name, three]))
+/** A release migrates only onto empty hosts, so each way gets a lab of its own. */
+const fromFinishGate = Object.values(releases).flatMap((commit) =>
+  Object.entries(ways).map(([way, takes]) => ({ name: `${way}-${commit}`, commit, takes })),
+)
+const setUps = { three, ...Object.fromEntries(fromFinishGate.map(({ name }) => [name, three])) }
 
 journey('open runs', { setUps }, (stage, setUp) => {
-  if (setUp !== 'three') return bothWaysFromFinishGate(stage, setUp)
+  const { commit, takes } = fromFinishGate.find(({ name }) => name === setUp) ?? {}
+  if (commit !== undefined && takes !== undefined)
+    return stage(
+      "today's evha ends a migration that the release has left at the finish gate",
+      async (lab) => {
+        await slowDown(lab)
+        const run = await migrationLeftBy(commit, lab, ...toFinishGate)
+        expect((await takes(lab)).run).toBe(run)
+      },
+    )
+
   let source = ''
 
   stage(`a migration of ${releases.first} goes from the cutover gate to its end`, async (lab) => {
