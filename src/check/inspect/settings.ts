@@ -1,4 +1,5 @@
 import { reads, script } from '../../base/command.ts'
+import { rethrowIfStopped } from '../../base/errors.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
 import { changedDa } from '../../chain/da/runbook-route.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
@@ -24,7 +25,7 @@ import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type Finding, warns } from '../../step/finding.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
+import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { type Measured, measure } from '../measured.ts'
 import type { MemberSettings, Upkeep } from '../snapshot.ts'
@@ -74,8 +75,11 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guardStatusOn(context, host),
     provedOn(context, host),
     followingOf(context, host, files.unitState.invocation),
-    // A restart names a token file that it cannot read.
-    orNull(context, () => changedDa(context, host, { files })),
+    changedDa(context, host, { files }).then(Object.keys, (thrown: unknown) => {
+      rethrowIfStopped(thrown, context.signal)
+      // The advised restart names a token file that it cannot use. A broken evnode.yaml and a silent host have their own findings.
+      return thrown.kind === 'blocked' ? [daTokenKey] : []
+    }),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
@@ -94,7 +98,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     hasKeeper: hasKeeper(files.unitText),
     following,
     isDaAddressFixed: unitTaking(host, files, polledAddress(config.daAddress)) === null,
-    otherDa: otherDa === null ? [daTokenKey] : Object.keys(otherDa),
+    otherDa,
     isContained,
     exposed: exposed.flat(),
     publicKey,
