@@ -57,15 +57,14 @@ const setUps = { three, ...Object.fromEntries(fromFinishGate.map(({ name }) => [
 
 journey('open runs', { setUps }, (stage, setUp) => {
   const { commit, takes } = fromFinishGate.find(({ name }) => name === setUp) ?? {}
-  if (commit !== undefined && takes !== undefined)
-    return stage(
-      "today's evha ends a migration that the release has left at the finish gate",
-      async (lab) => {
-        await slowDown(lab)
-        const run = await migrationLeftBy(commit, lab, ...toFinishGate)
-        expect((await takes(lab)).run).toBe(run)
-      },
-    )
+  if (commit !== undefined && takes !== undefined) {
+    let run = ''
+    stage('the release leaves a migration at the finish gate', async (lab) => {
+      await slowDown(lab)
+      run = await migrationLeftBy(commit, lab, ...toFinishGate)
+    })
+    return stage("today's evha ends that run", async (lab) => expect((await takes(lab)).run).toBe(run))
+  }
 
   let source = ''
 
