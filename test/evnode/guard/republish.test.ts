@@ -94,7 +94,7 @@ test.each([
   mkdirSync(dir)
   writeFileSync(daStartFile(dir), `${daStartVariable}=${start}\n`)
   // Sixteen heights take 0.4 s or longer, so the node gets 0.1 s for each.
-  const slow = `search_da 2 0; place=141; read_piece() { sleep 0.4; }; note_walk 2 ${hasIncluded}; cat "$0/walk"`
+  const slow = `search_da 2 0; daHeight=141; read_piece() { sleep 0.4; }; note_walk 2 ${hasIncluded}; cat "$0/walk"`
   const seconds = Number(await da.run(slow))
   expect(seconds).toBeGreaterThanOrEqual(Math.floor(heights / 10))
   expect(seconds).toBeLessThan(heights)
