@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { addressOf } from '../hosts/hosts.ts'
 import { headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { GuardJournals } from '../site/guard-actions.ts'
-import { did, until } from '../site/site.ts'
+import { until } from '../site/site.ts'
 import type { Scene } from './finality-scene.ts'
 
 /** Twice the time in which a guard hands over for an account. */
@@ -61,7 +61,8 @@ export async function rebootLeaders(scene: Scene, count: number): Promise<void> 
   for (let k = 1; k <= count; k++) {
     const [beganMs, host] = [Date.now(), await leaderOf(hosts)]
     const boot = await bootOf(host)
-    await did(hosts, host, 'reboot')
+    // The reboot may end the connection before the command has answered. The new boot shows that it worked.
+    await hosts.on(host, 'reboot')
     await until(`a new boot of ${host}`, async () => ![boot, ''].includes(await bootOf(host)) || undefined)
     const rebootMs = Date.now() - beganMs
     await makesBlocks(hosts, host)
