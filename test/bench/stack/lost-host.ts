@@ -149,8 +149,10 @@ export async function loseOnlyDaNode({ hosts }: Scene): Promise<Outcome> {
   await startDaNode(hosts, spareHost)
   await useDaNodeOn(hosts, spareHost)
   const typedMs = Date.now()
-  const said = await paste(hosts, lost, 'da-unreachable', 'restart')
-  if (!said.includes('PAUSES')) misses.push('the gate did not say that the chain pauses')
+  await paste(hosts, lost, 'da-unreachable', 'restart')
+  // A gate that --confirm approves prints nothing, but the report has its evidence.
+  const report = await types(hosts, [0], 'report --commands')
+  if (!report.includes('PAUSES')) misses.push('the gate did not say that the chain pauses')
   const finalMs = await finality.passes(await headOf(hosts, hosts.names.slice(1)), typedMs, 900_000)
   tell('new DA node', { finalMs })
   if (finalMs === null) misses.push('no block became final on the new DA node')
