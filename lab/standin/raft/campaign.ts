@@ -44,7 +44,9 @@ export class Campaign {
       const counted = `term=${term} tally=${tally} refused=${refused} votesNeeded=${needed}`
       if (!stillOn(term - 1)) return undefined
       if (tally < needed) {
-        logger.raft('INFO', `pre-vote campaign failed, waiting for election timeout: ${counted}`)
+        // With an even number of voters, a campaign can fail without a majority of refusals.
+        if (refused >= needed)
+          logger.raft('INFO', `pre-vote campaign failed, waiting for election timeout: ${counted}`)
         return undefined
       }
       logger.raft('INFO', `pre-vote successful, starting election: ${counted}`)

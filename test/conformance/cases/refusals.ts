@@ -17,7 +17,7 @@ async function refused(ground: Ground, { make, cure }: Mistake): Promise<Observa
   const wrong = make(scene)
   const node = start(wrong)
   // A member without its peer makes no block, but it keeps standing for election.
-  const runs = () => node.produced.length > 0 || node.stderr.split('campaign failed').length > 3
+  const runs = () => node.produced.length > 0 || node.stderr.split('restarting election').length > 3
   await until('an end, a block or three elections', () => !node.isUp || runs() || undefined)
   if (node.isUp) return { runs: true }
   const code = await node.ended()
