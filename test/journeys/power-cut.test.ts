@@ -106,6 +106,28 @@ async function cutPower(hosts: Hosts): Promise<void> {
   await hosts.fault('boot', ...hosts.names)
 }
 
+async function sharesOneAddress(hosts: Hosts): Promise<void> {
+  await ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
+  const shared = '10.78.0.100'
+  const proxies = hosts.names.map((name) => ({ name }))
+  await writes({ traffic: { port: 9090, listen: 9190, proxies } })(hosts, '')
+  await ends(hosts, 0, 'check RUNBOOK --fix --yes')
+  const settings = blockBelow('users.md', '## One address for several proxies', 'text')
+    .replace('eth0', 'host0')
+    .replace('192.0.2.100', shared)
+  await onAll(hosts, 'cat > /etc/keepalived/keepalived.conf && systemctl restart keepalived', settings)
+  const holderBut = (former: string) =>
+    until('a host with the address', async () => {
+      const addresses = await onAll(hosts, 'ip -o address')
+      const holders = hosts.names.filter((_, k) => addresses[k]?.includes(shared))
+      return holders.length === 1 && holders[0] !== former ? holders[0] : undefined
+    })
+  const first = await holderBut('')
+  await did(hosts, first, `systemctl stop evha-proxy-${hosts.chain}`)
+  await holderBut(first)
+  await did(hosts, 'da', `curl -sf -m 30 --noproxy '*' -d shared=1 ${shared}:9190/tx`)
+}
+
 journey(
   'power cut',
   {
@@ -113,9 +135,16 @@ journey(
       units: onHosts(3, { intake, slowDa }),
       five: onHosts(5, { intake, slowDa }),
       upgrade: onHosts(3),
+      keepalived: onHosts(3, { intake }),
     },
   },
   (stage, setUp) => {
+    if (setUp === 'keepalived')
+      return stage(
+        "the manual's one address for several proxies leaves a host whose proxy stops",
+        sharesOneAddress,
+      )
+
     if (setUp === 'upgrade')
       return stage(
         "evha is killed after each step of a sequencer's upgrade, which restarts the node once",
@@ -406,28 +435,6 @@ journey(
       await onAll(hosts, `systemctl is-active ${guardUnit}`)
       await makesBlocks(hosts)
     })
-
-    if (setUp === 'five')
-      stage("the manual's one address for several proxies leaves a host whose proxy stops", async (hosts) => {
-        const shared = '10.78.0.100'
-        const proxies = hosts.names.map((name) => ({ name }))
-        await writes({ traffic: { port: 9090, listen: 9190, proxies } })(hosts, '')
-        await ends(hosts, 0, 'check RUNBOOK --fix --yes')
-        const settings = blockBelow('users.md', '## One address for several proxies', 'text')
-          .replace('eth0', 'host0')
-          .replace('192.0.2.100', shared)
-        await onAll(hosts, 'cat > /etc/keepalived/keepalived.conf && systemctl restart keepalived', settings)
-        const holderBut = (former: string) =>
-          until('a host with the address', async () => {
-            const addresses = await onAll(hosts, 'ip -o address')
-            const holders = hosts.names.filter((_, k) => addresses[k]?.includes(shared))
-            return holders.length === 1 && holders[0] !== former ? holders[0] : undefined
-          })
-        const first = await holderBut('')
-        await did(hosts, first, `systemctl stop evha-proxy-${hosts.chain}`)
-        await holderBut(first)
-        await did(hosts, 'da', `curl -sf -m 30 --noproxy '*' -d shared=1 ${shared}:9190/tx`)
-      })
 
     stage(
       'without the guards the same power cut forks the chain, and the witness sees that',
