@@ -110,7 +110,7 @@ test('the fix writes only connected peers on private addresses, keeps a copy, an
   const { text } = context.runbook
   writeFileSync(path, `${text}# edited\n`)
   const [change] = await runbookChanges(context, dir)
-  expect(await change?.apply()).toBe(`${path} was changed meanwhile`)
+  expect((await change?.apply())?.why).toBe(`${path} was changed meanwhile`)
   expect(existsSync(`${path}.before-fix`)).toBe(false)
   writeFileSync(path, text)
   expect(await change?.apply()).toBeNull()
