@@ -2,9 +2,9 @@
 
 import { execFileSync } from 'node:child_process'
 
-/** Other test files run beside this one, and some pass whole shell programs as arguments. So each line is cut short. */
+/** Other test files run beside this one, and some pass whole shell programs as arguments. So the list can have megabytes. */
 function living(): { readonly group: number; readonly line: string }[] {
-  const list = execFileSync('ps', ['--cols', '400', '-eo', 'pgid=,stat=,args='], {
+  const list = execFileSync('ps', ['-eo', 'pgid=,stat=,args='], {
     encoding: 'utf8',
     maxBuffer: 64 * 1_024 * 1_024,
   })
