@@ -117,12 +117,12 @@ export async function loseEachHost({ hosts }: Scene): Promise<Outcome> {
 }
 
 /** Types the last command of evha in the fix of a finding. */
-async function paste(hosts: Hosts, { findings }: CheckReport, id: string, gate: string): Promise<string> {
+async function paste(hosts: Hosts, { findings }: CheckReport, id: string, gate: string): Promise<void> {
   const cure = findings.find((one) => one.id === id)?.cure ?? ''
   const command = cure.slice(cure.lastIndexOf('evha ')).split(' ').slice(1)
   if (command[0] !== gate) throw new Miss(`${id} does not end with evha ${gate}: ${cure}`)
   tell('pasted', { id, cure })
-  return types(hosts, [0], command, gate)
+  await types(hosts, [0], command, gate)
 }
 
 const useDaNodeOn = (hosts: Hosts, host: string) =>
