@@ -217,7 +217,8 @@ journey(
       const before = await invocationOn(hosts, leader, 'systemd-journald')
       await unnoticed(hosts, async () => {
         await sleep(3_000)
-        await did(hosts, leader, 'reboot')
+        // The reboot may end the connection before the command has answered. The new boot shows that it worked.
+        await hosts.on(leader, 'reboot')
         await until('its next boot', async () => {
           const now = await invocationOn(hosts, leader, 'systemd-journald').catch(() => before)
           return now === before ? undefined : true
