@@ -41,16 +41,16 @@ test('each second of the window shows its predicted end, beside the budget', () 
   const window = { deadlineMs: 100_000 + 6_500, budgetMs: 6_500 }
   forecast.entered(view('window.stop'), window)
   second()
-  expect(told.at(-1)).toBe('downtime: 1.0 s of 6.5 s; first cluster block predicted at 5.0 s')
+  expect(told.at(-1)).toBe('downtime budget: 1.0 s of 6.5 s used; first cluster block predicted at 5.0 s')
   // This part is two seconds late, so the end moves too, and no longer fits.
   second()
   second()
   expect(told.at(-1)).toBe(
-    'downtime: 3.0 s of 6.5 s; first cluster block predicted at 7.0 s, too late: the run goes back by itself when the downtime budget is used up',
+    'downtime budget: 3.0 s of 6.5 s used; first cluster block predicted at 7.0 s, too late: the run goes back by itself when the budget is used up',
   )
   forecast.entered(view('commit.start'), window)
   second()
-  expect(told.at(-1)).toBe('downtime: 4.0 s of 6.5 s; first cluster block predicted at 6.0 s')
+  expect(told.at(-1)).toBe('downtime budget: 4.0 s of 6.5 s used; first cluster block predicted at 6.0 s')
   forecast.entered(view('commit.rest'), window)
   const before = told.length
   second()

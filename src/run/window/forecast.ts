@@ -78,8 +78,8 @@ export class Forecast {
     const committed = view.tags.has('irreversible')
     const over =
       !committed && end > deadlineMs
-        ? ', too late: the run goes back by itself when the downtime budget is used up'
+        ? ', too late: the run goes back by itself when the budget is used up'
         : ''
-    return `downtime: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)}; first cluster block predicted at ${seconds(end - beganMs)}${over}`
+    return `downtime budget: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)} used; first cluster block predicted at ${seconds(end - beganMs)}${over}`
   }
 }
