@@ -1,7 +1,8 @@
 // How a member's way to DA differs from the runbook's.
+import { rethrowIfStopped } from '../../base/errors.ts'
 import { type ConfigChanges, mergeConfig } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey, isPolled } from '../../evnode/config/da-polling.ts'
-import { routeSettings } from '../../evnode/config/da-route.ts'
+import { daTokenKey, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
@@ -26,4 +27,16 @@ export async function changedDa(
     ([key, value]) => mergeConfig(now.configText, { [key]: value }).diff.length > 0,
   )
   return { ...Object.fromEntries(others), ...(address === present ? {} : { [daAddressKey]: address }) }
+}
+
+/** The keys of those settings. Throws EvhaError when they cannot be compared, which must not pass for "none". */
+export async function changedDaKeys(context: CommonContext, host: Host, files: NodeFiles): Promise<string[]> {
+  try {
+    return Object.keys(await changedDa(context, host, { files }))
+  } catch (thrown) {
+    rethrowIfStopped(thrown, context.signal)
+    if (thrown.kind !== 'blocked') throw thrown
+    // The advised restart says what is wrong with the token's file.
+    return [daTokenKey]
+  }
 }

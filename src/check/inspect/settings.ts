@@ -1,11 +1,9 @@
 import { reads, script } from '../../base/command.ts'
-import { rethrowIfStopped } from '../../base/errors.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
-import { changedDa } from '../../chain/da/runbook-route.ts'
+import { changedDaKeys } from '../../chain/da/runbook-route.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { polledAddress } from '../../evnode/config/da-polling.ts'
-import { daTokenKey } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { hasKeeper } from '../../evnode/unit/da-start.ts'
@@ -75,11 +73,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guardStatusOn(context, host),
     provedOn(context, host),
     followingOf(context, host, files.unitState.invocation),
-    changedDa(context, host, { files }).then(Object.keys, (thrown: unknown) => {
-      rethrowIfStopped(thrown, context.signal)
-      // The advised restart names a token file that it cannot use. A broken evnode.yaml and a silent host have their own findings.
-      return thrown.kind === 'blocked' ? [daTokenKey] : []
-    }),
+    changedDaKeys(context, host, files),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
