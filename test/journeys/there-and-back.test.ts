@@ -221,7 +221,7 @@ journey(
         await hosts.on(leader, 'reboot')
         await until('its next boot', async () => {
           const now = await invocationOn(hosts, leader, 'systemd-journald').catch(() => before)
-          return now === before ? undefined : true
+          return [before, ''].includes(now) ? undefined : true
         })
         await makesBlocks(hosts)
       })
