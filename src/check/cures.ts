@@ -21,8 +21,14 @@ export interface Concerns {
   readonly unknown: readonly Finding[]
 }
 
-/** One stays in the logs for minutes after its cure, and the other may be harmless for good. */
-const outlastTheirCure: readonly Finding['id'][] = ['leaders-lost', 'kms-key-differs']
+const outlastTheirCure: readonly Finding['id'][] = [
+  // It stays in the logs for minutes.
+  'leaders-lost',
+  // It may be harmless for good.
+  'kms-key-differs',
+  // A restart with new DA settings leaves the test to the next one. A failed test stops its run anyway.
+  'build-unproved',
+]
 
 export function concernsOf(typed: Typed, findings: readonly Finding[]): Concerns {
   const own = findings.filter(({ host }) => host === everyNode || typed.nodes.includes(host))

@@ -27,6 +27,12 @@ test.each([
   expect(concernsOf(typed, [found(cure)]).standing.length > 0).toBe(stands)
 })
 
+test("a restart that has applied the runbook's DA does not fail for a build that it has not tested", () => {
+  const cure = 'evha restart RUNBOOK'
+  const [unproved, differs] = [found(cure, 'build-unproved'), found(cure, 'da-differs')]
+  expect(concernsOf(restart(), [unproved, differs])).toEqual({ standing: [differs], unknown: [] })
+})
+
 test('check --fix does not answer for what only the restart after it cures', () => {
   const [own, half] = [
     found('evha check /a.yaml --fix', 'guard-missing'),
