@@ -8,7 +8,7 @@ import { judgeGuards } from '../bench/judge-guards.ts'
 import { heldToSchema } from '../json-held.ts'
 import { type Ended, outputOf } from '../output-of.ts'
 import { noteIfFault } from '../site/faults.ts'
-import { withLogs } from '../site/keep-logs.ts'
+import { keepLogs, withLogs } from '../site/keep-logs.ts'
 import { did, type Site } from '../site/site.ts'
 import { Witness } from '../site/witness.ts'
 import { foundEvmStack } from './compose-evm-stack.ts'
@@ -172,6 +172,8 @@ export async function withHosts(
   try {
     await work(hosts)
     await judgeGuards(new Witness(hosts))
+    // A bench that has missed still prints its figures, so it does not throw.
+    if (process.exitCode) process.stderr.write(`${await keepLogs(hosts, basename(hosts.stateDir))}\n`)
   } catch (thrown) {
     throw await withLogs(thrown, hosts)
   } finally {
