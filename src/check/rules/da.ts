@@ -192,7 +192,7 @@ function repeatedHeader(all: readonly RepeatedHeader[]): Finding[] {
     warns(
       'da-header-repeated',
       everyNode,
-      `the header of block ${block} reached DA twice before the block's data did${isRepublished ? '; a guard has published both again, so that full nodes can continue' : ''}`,
+      `the header of block ${block} reached DA twice in a row without the block's data${isRepublished ? '; a guard has published both again, so that full nodes can continue' : ''}`,
       'finality stalls on a full node that has read only those two copies',
       `if the DA-included height of a full node stays at ${block - 1}, its operator stops it cleanly, and starts it once with ${daStartFlag}=${daHeight}`,
       `a guard found the second copy at DA height ${daHeight}, ${duration(agoMs)} ago`,

@@ -22,6 +22,26 @@ test.each<[string, Record<number, Blob[]>, string]>([
   ['its header came twice, then its data', { 152: third, 160: third, 290: dataOf3 }, 'repeated 160'],
   ['the second header came with the data', { 152: third, 160: [...third, ...dataOf3] }, 'repeated 160'],
   [
+    'its header came twice more after its data',
+    { 152: third, 160: dataOf3, 170: third, 180: third },
+    'repeated 180',
+  ],
+  [
+    'a publication has met a header that still waited for data',
+    { 152: third, 160: dataOf3, 170: third, 180: third, 190: [...dataOf3, ...third] },
+    'repeated 190',
+  ],
+  [
+    'a second publication has followed that one',
+    { 152: third, 160: dataOf3, 170: third, 190: [...dataOf3, ...third], 200: [...dataOf3, ...third] },
+    'unread 152',
+  ],
+  [
+    'a leader has sent the forgotten header once more',
+    { 152: third, 160: third, 170: dataOf3, 180: third },
+    'unread 152',
+  ],
+  [
     'a guard has published it again',
     { 152: third, 160: third, 170: dataOf3, 180: [...dataOf3, ...third] },
     'unread 152',

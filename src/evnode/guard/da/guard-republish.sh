@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A reader of DA forgets a header that it meets twice before the block's data, and includes no block from there on (node.md: DA-included height).
+# A reader of DA forgets a header that it meets while another copy waits for the block's data, and includes no block from there on (node.md: DA-included height).
 # One more copy, together with the data, frees every reader: the members, and other people's full nodes. The copies are DA's own; nothing is signed.
 . guard-da.sh
 . guard-budget.sh
@@ -15,22 +15,22 @@ blocksBackMax=4096 heightsBackMax=200
 submissionMax=6500000
 
 # judge_copies INCLUDED IS_SUSPECT: reads the lines of list_blobs in the order of DA. Its first line says why the next block is not included:
-#   repeated DA_HEIGHT   its header is there twice before its data, at last at that height. With IS_SUSPECT any second copy counts
+#   repeated DA_HEIGHT   a reader forgets its header at that height, which has the last copy. With IS_SUSPECT any second copy counts
 #   unread DA_HEIGHT     DA has it in an order that a reader takes, if the reader starts at that height or lower
 #   missing              DA lacks its header or its data
 # Then it prints `BLOCK DA_HEIGHT...` for each repeated block, with the places of its copies.
 judge_copies() {
   awk -v next_block="$(($1 + 1))" -v isSuspect="$2" '
     function is_complete(block) { return copies[block] > 0 && (block in isEmpty || block in dataAt) }
-    function is_republished(block) { return block in dataAt && firstDataAt[block] < dataAt[block] && dataAt[block] == headerAt[block] && lastCopies[block] == 1 }
-    function is_forgotten(block) { return lastCopies[block] > 1 || block in dataAt && secondAt[block] <= firstDataAt[block] && !is_republished(block) }
-    function is_repeated(block) { return is_complete(block) && copies[block] > 1 && (isSuspect || is_forgotten(block)) }
+    function is_repeated(block) { return is_complete(block) && copies[block] > 1 && (isSuspect || isForgotten[block]) }
     NF < 3 { next }
     !lowest { lowest = $1 }
-    $2 == "data" { dataAt[$3] = $1; if (!($3 in firstDataAt)) firstDataAt[$3] = $1 }
+    # After each DA height a reader joins a waiting header with waiting data. A later copy of the header then waits anew.
+    $1 != readAt[$3] && headerWaits[$3] && ($3 in isEmpty || dataWaits[$3]) { headerWaits[$3] = dataWaits[$3] = 0 }
+    $2 == "data" { dataAt[$3] = $1; dataWaits[$3] = 1 }
     $2 == "empty" { isEmpty[$3] = 1 }
-    $2 != "data" { if (++copies[$3] == 2) secondAt[$3] = $1; lastCopies[$3] = headerAt[$3] == $1 ? lastCopies[$3] + 1 : 1; headerAt[$3] = $1 }
-    { places[$3] = places[$3] " " $1 }
+    $2 != "data" { copies[$3]++; headerAt[$3] = $1; isForgotten[$3] = headerWaits[$3]; headerWaits[$3] = 1 }
+    { readAt[$3] = $1; places[$3] = places[$3] " " $1 }
     END {
       print is_repeated(next_block) ? "repeated " headerAt[next_block] : is_complete(next_block) ? "unread " lowest : "missing"
       for (block in places) if (is_repeated(block)) print block places[block]
@@ -175,7 +175,7 @@ submit_copies() {
   daAnswer=$(set -o pipefail; daWait=120 da_options | curl -q -s -i -H Expect: --data-binary "@$body" -K - | tail -c 2000) || code=$?
   forget_blobs
   if [[ $daAnswer =~ \"result\":([1-9][0-9]{0,17}) ]]; then
-    say "The headers of the blocks $(($1 + 1)) to $lastCopied were on DA twice before their data, which stops finality on every node. The guard has published them again, at DA height ${BASH_REMATCH[1]}."
+    say "The headers of the blocks $(($1 + 1)) to $lastCopied were on DA twice in a row without their data, which stops finality on every node. The guard has published them again, at DA height ${BASH_REMATCH[1]}."
     note republished $(($1 + 1))
     return
   fi
@@ -184,5 +184,5 @@ submit_copies() {
   if ((code == 7)) || [[ $daAnswer =~ \"error\"|^HTTP/[0-9.]+\ 4 && ! $daAnswer =~ timed\ out|deadline|mempool ]]; then refund_remedy; else count=$((count + 1)); fi
   note copies "$1 $count $halved"
   daAnswer=${daAnswer##*$'\r\n\r\n'}
-  log_for_member "The header of block $(($1 + 1)) is on DA twice before its data. The guard could not publish it again: ${daAnswer:0:200}"
+  log_for_member "The header of block $(($1 + 1)) is on DA twice in a row without its data. The guard could not publish it again: ${daAnswer:0:200}"
 }
