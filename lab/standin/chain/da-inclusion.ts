@@ -82,8 +82,11 @@ export class DaInclusion {
     const wake = () => pause.abort()
     signal.addEventListener('abort', wake, { once: true })
     const syncer = log.of('syncer')
-    if (mustPoll(settings.config.daAddress)) syncer.info('starting poll loop')
-    else
+    if (mustPoll(settings.config.daAddress)) {
+      syncer.info('starting poll loop')
+      // A lab's hosts cannot pause submissions, and its leader submits again before a stop has reached it.
+      if (environment.lenient) void subscribe(settings.config, namespaces, wake, signal)
+    } else
       void subscribe(settings.config, namespaces, wake, signal).then((isOpen) => {
         isSubscribed = isOpen
         if (signal.aborted) return

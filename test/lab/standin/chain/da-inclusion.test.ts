@@ -49,16 +49,16 @@ async function slowDa() {
 }
 
 /** A node with three blocks, of which only the second has a transaction. */
-function nodeAt({ route }: { readonly route: object }, dir = scratch()) {
+function nodeAt({ route }: { readonly route: object }, dir = scratch(), variables = {}) {
   const store = new ChainStore(dir)
   for (const transactions of [[], ['AA=='], []].slice(store.head.height))
     store.append(signBlock({ chainId: 'test', parent: store.head, timeNs: 1n, transactions }, key), '')
   const said: string[] = []
   const say = (text: string) => said.push(text)
   const log = { of: () => log, info: say, warn: say, error: say }
-  const config = { ...route, daNamespace: 'headers', daDataNamespace: 'data', daBlockTimeMs: 10 }
+  const config = { daNamespace: 'headers', daDataNamespace: 'data', daBlockTimeMs: 10, ...route }
   const node = {
-    ...{ store, key, log, environment: standinEnvironment({}, 'testapp') },
+    ...{ store, key, log, environment: standinEnvironment(variables, 'testapp') },
     genesis: { initialHeight: 1, daStartHeight: 1 },
     settings: { config, daDelayMs: 10, daStartHeight: 0 },
   } as unknown as Node
@@ -212,4 +212,26 @@ test('the slow DA lags, and limits its rate', async () => {
   expect(await da.call('header.NetworkHead')).toMatchObject({ value: { height: '1' } })
   await da.set({ perSecondMax: 1 })
   await expect.poll(() => da.call('header.LocalHead')).toMatchObject({ kind: 'refused', status: 429 })
+})
+
+test('a follower of a fast lab has read a submission before its next poll', async () => {
+  const da = await slowDa()
+  await da.set({ hasWebSockets: true })
+  const daAddress = da.route.daAddress.replace('//', '//poll@')
+  const route = { ...da.route, daAddress, daBlockTimeMs: 6_000_000 }
+  const isSubscribed = once(da.server, 'upgrade')
+  const follower = nodeAt({ route }, scratch(), { EVHA_STANDIN_SPEED: '10' })
+  const following = follower.follow()
+  await isSubscribed
+  const leader = nodeAt(da)
+  const leading = leader.lead()
+  // DA may take the first blobs before it has registered the subscription, so more blocks follow.
+  const includedAfterNextBlock = () => {
+    const parent = leader.store.head
+    leader.store.append(signBlock({ chainId: 'test', parent, timeNs: 1n, transactions: [] }, key), '')
+    return follower.store.counter('d')
+  }
+  await expect.poll(includedAfterNextBlock).toBe(3)
+  for (const node of [follower, leader]) node.stop()
+  await Promise.all([following, leading])
 })
