@@ -97,7 +97,7 @@ function onFreshHosts(stage: Stage<Hosts>): void {
     const { stderr, said } = await ends(unlisted(hosts), 0, rehearsalOn(spare))
     expect(await runningOn(hosts)).toEqual(before)
     expect(stderr).toMatch(/the guard of \S+ passed the test/)
-    expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
+    expect(said, said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
     DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? expect.fail(stderr)
   })
 
@@ -199,7 +199,7 @@ journey(
       const { stderr, said } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
       expect(await stateOfSpare(hosts)).toEqual(before)
       expect(stderr).toMatch(/the guard of \S+ passed the test/)
-      if (setUp !== 'compose') expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
+      if (setUp !== 'compose') expect(said, said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
       DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? ''
       expect(stderr).toContain(
         wordsFor(hosts, recipe('evha migrate RUNBOOK --rehearsal DIGEST', { DIGEST })).join(' '),

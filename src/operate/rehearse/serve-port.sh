@@ -1,8 +1,8 @@
 #!/bin/sh
-# Prints an id for each connection to $port, and joins it with the connection to $inlet that begins with that id.
+# Prints an id for each connection to one of $ports, and joins it with the connection to $inlet that begins with that id.
 # The side that closes first ends both. Ends with stdin.
 set -eu
-dir=$1 port=$2 inlet=$3
+dir=$1 ports=$2 inlet=$3
 mkdir -m 700 "$dir"
 cd "$dir"
 accept() {
@@ -11,8 +11,10 @@ accept() {
 # shellcheck disable=SC2016 # The inner shell expands it.
 accept "$inlet" 'read -r id; case $id in "" | *[!0-9]*) exit ;; esac; [ -p "$id.up" ] || exit
 cat <&3 > "$id.down" & cat "$id.up"; kill $!' &
-accept "$port" 'mkfifo $$.up $$.down; echo $$ >&2
+for port in $ports; do
+  accept "$port" 'mkfifo $$.up $$.down; echo $$ >&2
 cat <&3 > $$.up & cat $$.down; kill $!; rm $$.up $$.down' &
+done
 cat > /dev/null
 # Ends the listeners and all their connections: each command of evha has a process group of its own. A connection may
 # never end by itself, because the guard's pause of DA drops it without telling this side.

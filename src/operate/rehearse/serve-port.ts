@@ -11,18 +11,20 @@ const endsWithinMs = 10_000
 const host = '127.0.0.1'
 
 /**
- * Makes the workstation's port `local` answer at `port` on a host's loopback, until the result is called. Many an sshd
- * forwards only towards its host, so evha fetches each connection through `inlet`.
+ * Makes the workstation's port `local` answer at each of `ports` on a host's loopback, until the result is called.
+ * Many an sshd forwards only towards its host, so evha fetches each connection through `inlet`.
  */
 export async function servePort(
   remote: Remote,
   local: number,
-  { dir, port, inlet }: { readonly dir: string; readonly port: number; readonly inlet: number },
+  { dir, ports, inlet }: { readonly dir: string; readonly ports: readonly number[]; readonly inlet: number },
   tell: (text: string) => void,
 ): Promise<() => Promise<void>> {
   const stop = new AbortController()
   const { stdin, stdout, done } = await remote.stream(
-    changes('serve the throwaway DA', sh('serve-port.sh', { dir, port, inlet }), { timeoutMs }),
+    changes('serve the throwaway DA', sh('serve-port.sh', { dir, ports: ports.join(' '), inlet }), {
+      timeoutMs,
+    }),
     stop.signal,
   )
   const open = new Set<() => void>()
@@ -31,7 +33,9 @@ export async function servePort(
     if (!isQuiet) tell(`${remote.name} does not reach the throwaway DA: ${why}`)
     isQuiet = true
   }
-  const ended = done.catch(() => undefined).then(() => report(`its listener on port ${port} has ended`))
+  const ended = done
+    .catch(() => undefined)
+    .then(() => report(`its listener on the ports ${ports.join(', ')} has ended`))
   const join = async (id: string) => {
     const far = await remote.tunnel({ host, port: inlet })
     const near = connect({ host, port: local })

@@ -38,7 +38,10 @@ export function stagingRunbook(
   { chain, isContained, hasClients, like, hasHaproxy }: Derived,
 ) {
   const taken = hosts.map(({ busy }) => new Set(busy))
-  const da = { port: takePort(taken, daPortsFrom), inlet: takePort(taken, daPortsFrom) }
+  // A pause of submissions blocks one port for the node's user. Followers on the same host have that user, and must still read DA.
+  const daPort = () => takePort(taken, daPortsFrom)
+  const da = { ports: production.nodes.map(daPort), inlet: daPort() }
+  const daOf = (k: number) => ({ address: `http://127.0.0.1:${da.ports[k]}` })
   const { source, raft, copy, window } = production
   const placed = production.nodes.map((_node, k) => {
     const at = k % hosts.length
@@ -63,6 +66,7 @@ export function stagingRunbook(
       raftPort: port(raft.port),
       p2pPort: port(source.p2pPort ?? defaultP2pPort),
       paths: { evha: `${dir}/evha`, run: `/run/${name}` },
+      ...(k === 0 ? {} : { da: daOf(k) }),
       ...(hasClients ? { execution } : {}),
     }
     return { node, ethPort, clientPort: port(usualNetwork.port) }
@@ -89,7 +93,7 @@ export function stagingRunbook(
     source: 'stage-1',
     // The pace of these hosts says nothing of production's.
     raft: { timing: raft.timing, waiveSlowerBlocks: 'a rehearsal' },
-    da: { address: `http://127.0.0.1:${da.port}` },
+    da: daOf(0),
     copy: { ...copy, binary: true },
     window,
     ...(proxy === null

@@ -21,12 +21,16 @@ const connectedTo = (port: number): Promise<Socket> =>
   }, 10_000)
 
 test.skipIf(!hasSystemd)(
-  'the port of the throwaway DA ends with its input, also while connections stay open and silent',
+  'the ports of the throwaway DA end with its input, also while connections stay open and silent',
   async () => {
     const dir = mkdtempSync(join(tmpdir(), 'evha-serve-'))
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
-    const [port, inlet] = [await freePort(), await freePort()]
-    const [program, ...words] = sh('serve-port.sh', { dir: join(dir, 'da'), port, inlet })
+    const [port, other, inlet] = [await freePort(), await freePort(), await freePort()]
+    const [program, ...words] = sh('serve-port.sh', {
+      dir: join(dir, 'da'),
+      ports: `${port} ${other}`,
+      inlet,
+    })
     const served = spawn(program, words, { detached: true })
     onTestFinished(() => void served.stdin.destroy())
     const lines = createInterface(served.stdout)[Symbol.asyncIterator]()
@@ -35,7 +39,7 @@ test.skipIf(!hasSystemd)(
     const evha = await connectedTo(inlet)
     evha.write(`${(await lines.next()).value}\nanswer`)
     expect(String((await once(node, 'data'))[0])).toBe('answer')
-    const unjoined = await connectedTo(port)
+    const unjoined = await connectedTo(other)
     await lines.next()
 
     // `close` comes only when no process holds the output any more, and sshd waits for the same.
