@@ -40,6 +40,11 @@ export interface Stopping {
   readonly lastly?: LastWait
 }
 
+/** For `who`. A member that is silent now may be back by the stop, and would accept held requests when it is elected. */
+export const runningFirst = (running: readonly Host[], all: readonly Host[]): Host[] => [
+  ...new Set([...running, ...all]),
+]
+
 /** The node's timer runs late by the time of its own work. */
 const lateMs = 150
 /** The hold begins this much earlier than it must, for the way to the proxy. */

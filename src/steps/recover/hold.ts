@@ -14,7 +14,7 @@ import { askToStop, isUp } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, orNull, runOk } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step/step.ts'
-import { holdAndSeal, holdInWords } from '../../traffic/intake.ts'
+import { holdAndSeal, holdInWords, runningFirst } from '../../traffic/intake.ts'
 import { soundAmong } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
 import { dropCopy } from './recompute.ts'
@@ -70,7 +70,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
     // Without a quorum nobody seals, and the proxies hold requests by themselves.
     if (running.length >= context.quorum)
       await holdAndSeal(scene, {
-        who: running,
+        who: runningFirst(running, hosts),
         pace: fact(context, 'check'),
         until: 'empty',
         insists: true,

@@ -14,7 +14,7 @@ import { askToStop, disableUnit, isUp, killUnit } from '../../../host/systemd/sy
 import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
-import { holdAndSeal } from '../../../traffic/intake.ts'
+import { holdAndSeal, runningFirst } from '../../../traffic/intake.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { filesOf } from '../tried-files.ts'
@@ -81,7 +81,7 @@ async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<v
   const running = context.nodes.filter((_, k) => heads[k] !== null)
   if (running.length === 0) return
   await holdAndSeal(context, {
-    who: running,
+    who: runningFirst(running, context.nodes),
     pace: fact(context, 'check'),
     until: 'empty',
     insists: true,
