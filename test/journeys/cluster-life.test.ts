@@ -98,9 +98,13 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     return
   }
 
-  stage("a drill cuts the leader's network, and all vote again", async (hosts) => {
+  stage("a drill cuts the leader's network, and all vote again, although systemd reloads", async (hosts) => {
+    const leader = await leaderOf(threeOf(hosts))
+    const reloads = 'until ip rule | grep -q blackhole; do sleep 0.2; done; systemctl daemon-reload'
+    await did(hosts, leader, `systemd-run -q sh -c '${reloads} && touch /run/reloaded'`)
     const line = recipe('evha drill runbook.yaml --rounds 20 --every 5m --by cut', { 20: '1' })
     expect((await runs(threeOf(hosts), 0, line, 'drill')).rounds).toMatchObject([{ ok: true, led: true }])
+    await did(hosts, leader, 'test -e /run/reloaded')
     await makesBlocks(threeOf(hosts))
   })
 

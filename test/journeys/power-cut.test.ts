@@ -295,7 +295,7 @@ journey(
     })
 
     stage(
-      "a pause of DA refuses the node's user, and leaves no rule when its process is killed",
+      "a pause of DA refuses the node's user, and leaves no rule after a reload of systemd or a kill",
       async (hosts) => {
         const leader = await leaderOf(hosts)
         const spec = specOf(hosts, leader)
@@ -305,6 +305,7 @@ journey(
         for (const end of [() => did(hosts, leader, kill), () => typed(resumeDa(spec))]) {
           await typed(pauseDa(spec))
           expect(await rules()).toMatch(/-da-stop-O .*--dport 7980 .*REJECT/)
+          await did(hosts, leader, 'systemctl daemon-reload')
           await end()
           await until('the end of the pause', async () => !(await rules()).includes('-da-stop') || undefined)
         }

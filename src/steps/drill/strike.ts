@@ -25,9 +25,10 @@ export function strike({ unit }: Pick<NodeSpec, 'unit'>, by: Strike): Command {
       return changes(
         `cut the host off for ${cutSeconds} s`,
         script(
-          `join='ip rule del ${rule}; ip -6 rule del ${rule}; true'
-systemd-run --quiet --collect --unit=evha-cut --property="ExecStopPost=/bin/sh -c '$join'" \\
-  sh -c 'ip rule add ${rule}; ip -6 rule add ${rule} || true; exec sleep "$1"' sh "$1"`,
+          // No command of the unit has a `;` or a `$`: after a daemon-reload systemd 252 runs them with a backslash before each.
+          `systemd-run --quiet --collect --unit=evha-cut \\
+  --property="ExecStopPost=-/bin/sh -c 'ip rule del ${rule}'" --property="ExecStopPost=-/bin/sh -c 'ip -6 rule del ${rule}'" \\
+  sh -c "ip rule add ${rule} && (ip -6 rule add ${rule} || true) && exec sleep $1"`,
           String(cutSeconds),
         ),
         { timeoutMs: 5_000 },

@@ -47,17 +47,18 @@ locate() {
 
 # systemd adds the rules and removes them, so none is left whichever process is killed. The unit ends with the node's process.
 # Without the default dependencies it also starts during a shutdown.
+# No command has a `;` or a `$`: after a daemon-reload systemd 252 runs them with a backslash before each.
 start_da_pause() {
-  local family way run own steps=()
+  local family way own removal steps=()
   for family in $families; do
     steps+=("--setenv=$family=$(print_da_pause "$family")" -p "ExecStartPre=/bin/sh -c 'printenv $family | $family$backend-restore -w 5 --noflush'")
     for way in OUTPUT INPUT; do
-      run="$family$backend -w 5" own=$pauseName-${way:0:1}
-      steps+=(-p "ExecStopPost=-/bin/sh -c '$run -F $own; $run -D $way -j $own; $run -X $own'")
+      own=$pauseName-${way:0:1}
+      for removal in "-F $own" "-D $way -j $own" "-X $own"; do steps+=(-p "ExecStopPost=-/bin/sh -c '$family$backend -w 5 $removal'"); done
     done
   done
   systemd-run --quiet --collect --unit="$pauseName" --description="evha keeps $unit from submitting to DA" --setenv=PATH="$PATH" \
-    -p DefaultDependencies=no -p RuntimeDirectory="$pauseName" -p RuntimeMaxSec="$daPauseMax" "${steps[@]}" /bin/sh -c "while [ -e /proc/$pid ]; do sleep 0.1; done"
+    -p DefaultDependencies=no -p RuntimeDirectory="$pauseName" -p RuntimeMaxSec="$daPauseMax" "${steps[@]}" /bin/sh -c "while [ -e /proc/$pid ]"$'\ndo sleep 0.1\ndone'
 }
 
 end_da_pause() { [ ! -e "/run/$pauseName" ] || systemctl stop "$pauseName"; }
