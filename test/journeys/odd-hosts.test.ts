@@ -4,6 +4,8 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect } from 'vitest'
+import { pauseDa, resumeDa } from '../../src/host/guard/member-guard.ts'
+import { didCommand, specOf } from '../hosts/commands.ts'
 import { asCompany, failsOnce, password } from '../hosts/company-ssh.ts'
 import { binary, signer } from '../hosts/fixes/acts.ts'
 import { passphrase, unit } from '../hosts/found-chain.ts'
@@ -137,6 +139,11 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
       await makesBlocks(hosts)
     },
   )
+
+  stage('every host can pause its submissions to DA', async (hosts) => {
+    for (const host of hosts.names)
+      for (const command of [pauseDa, resumeDa]) await didCommand(hosts, host, command(specOf(hosts, host)))
+  })
 
   stage('the lazy cluster is healthy, and stays lazy under another leader', async (hosts) => {
     expect(await check(login.company)).toMatchObject({ state: 'healthy', blockers: [] })

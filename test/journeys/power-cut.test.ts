@@ -4,16 +4,14 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import type { Command } from '../../src/base/command.ts'
-import { quoteAll } from '../../src/base/quote.ts'
 import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
 import { handOver, pauseDa, resumeDa } from '../../src/host/guard/member-guard.ts'
-import { loadRunbook } from '../../src/runbook/load.ts'
 import { advises } from '../advice.ts'
 import { type Build, buildText } from '../builds.ts'
 import { blockBelow, recipe } from '../documented.ts'
 import { types, writes } from '../fixes.ts'
 import { backUp, restore } from '../hosts/backups.ts'
+import { didCommand, specOf } from '../hosts/commands.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
@@ -50,9 +48,6 @@ const withoutDa = 'OUTPUT -p tcp --dport 7980 -j REJECT --reject-with tcp-reset'
 
 /** A relay stands for a DA node, and is gone after a boot. */
 const daNodeOnNode1 = `systemd-run -q --unit=da-node --socket-property=ListenStream=0.0.0.0:7980 /lib/systemd/systemd-socket-proxyd ${addressOf('da')}:7980`
-
-const specOf = ({ runbook }: Hosts, host: string) =>
-  loadRunbook(runbook).nodes.find(({ name }) => name === host) ?? expect.fail(`no ${host}`)
 
 const highest = async (hosts: Hosts) =>
   Math.max(...(await committedBlocks(hosts)).map(({ height }) => height))
@@ -208,8 +203,7 @@ journey(
         const [leader, others] = [await leaderOf(hosts), hosts.names.slice(1)]
         if (leader !== 'node-1') {
           noteMoment(hosts.dir, 'a hand-over to node-1')
-          const { argv } = handOver(specOf(hosts, leader), specOf(hosts, 'node-1'))
-          await did(hosts, leader, 'sh', quoteAll(argv))
+          await didCommand(hosts, leader, handOver(specOf(hosts, leader), specOf(hosts, 'node-1')))
         }
         await until('node-1 to lead', async () => (await leaderOf(hosts)) === 'node-1' || undefined)
         await makesBlocks(hosts)
@@ -300,10 +294,9 @@ journey(
         const leader = await leaderOf(hosts)
         const spec = specOf(hosts, leader)
         const rules = async () => (await did(hosts, leader, 'iptables-legacy-save')).stdout
-        const typed = ({ argv }: Command) => did(hosts, leader, 'sh', quoteAll(argv))
         const kill = `systemctl kill -s KILL 'evha-*-da-stop.service'`
-        for (const end of [() => did(hosts, leader, kill), () => typed(resumeDa(spec))]) {
-          await typed(pauseDa(spec))
+        for (const end of [() => did(hosts, leader, kill), () => didCommand(hosts, leader, resumeDa(spec))]) {
+          await didCommand(hosts, leader, pauseDa(spec))
           expect(await rules()).toMatch(/-da-stop-O .*--dport 7980 .*REJECT/)
           await did(hosts, leader, 'systemctl daemon-reload')
           await end()

@@ -20,6 +20,9 @@ set -- timeout 10 find -L "$@" -maxdepth 0 -type f -exec sed -s -n '/^-----BEGIN
 if [ -n "$file$dirs" ]; then
   ids=$(awk '/^[UG]id:/ { printf "%s ", $3 } /^Groups:/ { for (k = 2; k <= NF; k++) printf "%s,", $k }' "$process/status")
   user=${ids%% *} ids=${ids#* }
-  [ "$user" = "$(id -u)" ] || set -- setpriv --reuid "$user" --regid "${ids%% *}" --groups "${ids#* }${ids%% *}" -- "$@"
+  # BusyBox's setpriv cannot change the user, and may come first in the PATH.
+  setpriv=/usr/bin/setpriv
+  [ -x "$setpriv" ] || setpriv=setpriv
+  [ "$user" = "$(id -u)" ] || set -- "$setpriv" --reuid "$user" --regid "${ids%% *}" --groups "${ids#* }${ids%% *}" -- "$@"
 fi
 "$@" 2> /dev/null || :

@@ -12,8 +12,10 @@ printable() { printf '%s\n' "${1//[^[:print:]]/ }"; }
 
 # as_user_of PID COMMAND...: runs it with the user and the groups of that process.
 as_user_of() {
-  local user group groups
+  # BusyBox's setpriv cannot change the user, and may come first in the PATH.
+  local user group groups setpriv=/usr/bin/setpriv
+  [ -x "$setpriv" ] || setpriv=setpriv
   read -r user group groups < <(awk '/^[UG]id:/ { printf "%s ", $3 } /^Groups:/ { for (k = 2; k <= NF; k++) printf "%s,", $k }' "/proc/$1/status")
   [ -n "$group" ] || return
-  if [ "$user" = "$EUID" ]; then "${@:2}"; else setpriv --reuid "$user" --regid "$group" --groups "$groups$group" -- "${@:2}"; fi
+  if [ "$user" = "$EUID" ]; then "${@:2}"; else "$setpriv" --reuid "$user" --regid "$group" --groups "$groups$group" -- "${@:2}"; fi
 }
