@@ -1,7 +1,7 @@
--- Replaces the tags `finalized` and `safe` by the highest block that a member has included on DA.
+-- Replaces the tags `finalized` and `safe` by the highest block that DA has taken from this chain.
 -- A client must never see these tags: ev-node sets them a few blocks below the head, whatever DA has.
 
-local includedEveryMs = 500
+local countersEveryMs = 500
 
 -- The place of the block among a method's parameters. With 0 a method names no block, and may carry any text.
 local blockPlaces = {}
@@ -32,30 +32,46 @@ local function height_in(body)
   return (string.unpack("<I6", string.pack(">I6", bits)))
 end
 
--- What a silent node has included is still on DA, so its last answer counts until it gives another.
+-- -1 when the node lacks that counter, and nil when it does not answer.
+local function counter_of(node, key)
+  local body, status = ask(node, "/evnode.v1.StoreService/GetMetadata", '{"key":"' .. key .. '"}')
+  if status == 200 or status == 404 then return height_in(body) or -1 end
+end
+
+-- The submitted heights come from DA's answers to a leader, so no other writer can move them. A follower's included height
+-- proves nothing: another chain's blobs raise it, and stop it too (known-problems.md: 16).
+-- What a silent node has submitted is still on DA, so its last answers count until it gives others.
 for _, client in ipairs(clients) do
   local node = client.node
-  node.timeoutMs = patienceMs
+  node.timeoutMs, node.submitted, node.included = patienceMs, -1, -1
   repeat_until_over(is_over, function()
-    local body, status = ask(node, "/evnode.v1.StoreService/GetMetadata", '{"key":"d"}')
-    if status == 200 or status == 404 then node.included = height_in(body) end
+    local headers = counter_of(node, "last-submitted-header-height")
+    local data = headers and counter_of(node, "last-submitted-data-height")
+    local included = data and counter_of(node, "d")
+    if included then node.submitted, node.included = math.min(headers, data), included end
     node.isAsked = true
-    core.msleep(includedEveryMs)
+    core.msleep(countersEveryMs)
   end, function() hang_up(node) end)
 end
 
--- The included height, or nil while it is unknown. From now on reads go only to clients that have this block.
-local function show_included()
-  local cameMs, included = now(), -1
+-- A store that was taken back keeps its submitted heights, and a single sequencer then makes other blocks below them.
+local function final_on(client)
+  if not isSingle then return client.node.submitted end
+  return client.name == source.name and math.min(client.node.submitted, client.node.included) or -1
+end
+
+-- The final height, or nil while it is unknown. From now on reads go only to clients that have this block.
+local function show_final()
+  local cameMs, final = now(), -1
   for _, client in ipairs(clients) do
     -- A new process has not heard everybody yet.
     while not (shown and client.node.isAsked) and age(cameMs) < 2 * patienceMs do core.msleep(10) end
-    if not isSingle or client.name == source.name then included = math.max(included, client.node.included or -1) end
+    final = math.max(final, final_on(client))
   end
-  if included < 0 or shown == nil then return nil end
-  included = math.min(included, math.max(top, confirmed))
-  show(included)
-  return included
+  if final < 0 or shown == nil then return nil end
+  final = math.min(final, math.max(top, confirmed))
+  show(final)
+  return final
 end
 
 -- Whether a tag is a whole value in this JSON text. The client reads tags in any case.
@@ -83,17 +99,17 @@ end
 
 local tagRefused = failure(-32602, "the proxy takes the tags finalized and safe only as the block of a call that reads blocks, logs or state; "
   .. "ask eth_getBlockByNumber for the finalized block, and send its number")
-local tagUnknown = failure(-32002, "the finalized block is unknown: no member has reported a block that is included on DA; try again later")
+local tagUnknown = failure(-32002, "the finalized block is unknown: no member has reported a block that is on DA; try again later")
 
 -- Gives each call with a tag a new `text`, or a `refusal`. All calls of a request get the same height.
 local function bind_tags(calls)
-  local included, isAsked = nil, false
+  local final, isAsked = nil, false
   for _, call in ipairs(calls) do
     local function bind(text)
       if not has_tag("[" .. text .. "]") then return text end
-      if not isAsked then included, isAsked = show_included(), true end
-      if included == nil then call.refusal = tagUnknown end
-      return (text:gsub('"(%a+)"', function(word) return included and tags[word:lower()] and string.format('"0x%x"', included) end))
+      if not isAsked then final, isAsked = show_final(), true end
+      if final == nil then call.refusal = tagUnknown end
+      return (text:gsub('"(%a+)"', function(word) return final and tags[word:lower()] and string.format('"0x%x"', final) end))
     end
     if has_tag(call.text) then
       local params = call.params

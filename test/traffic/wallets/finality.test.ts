@@ -1,4 +1,4 @@
-// The tags `finalized` and `safe` stand for the included height, and no client is asked for its own.
+// The tags `finalized` and `safe` stand for the last block on DA, and no client is asked for its own.
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -23,14 +23,14 @@ async function clusterAt(head: number) {
 }
 
 describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
-  test('the finalized block is the highest that a member has included, and unknown before the first', async () => {
+  test('the finalized block is the highest that a member knows to be on DA, and unknown before the first', async () => {
     const { a, b, c, ask, final, proxy, readers } = await clusterAt(70_000)
     expect(await ask([finalBlock, who, { ...who, id: 'safe' }])).toMatchObject([
       { error: unknown },
       { result: expect.any(String) },
       { id: 'safe', result: expect.any(String) },
     ])
-    ;[a.included, b.included, c.included] = [66_047, 255, 3]
+    ;[a.onDa, b.onDa, c.onDa] = [66_047, 255, 3]
     await expect.poll(final, soon).toBe(66_047)
     await proxy.reload()
     expect(await final()).toBe(66_047)
@@ -38,20 +38,44 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     ;[a.role, a.state, b.role] = ['down', 'dead', 'leader']
     await readers('c')
     expect(await final()).toBe(66_047)
-    c.included = 66_048
+    c.onDa = 66_048
     await expect.poll(final, soon).toBe(66_048)
     // After a rollback only the single sequencer counts.
-    ;[a.role, a.state, a.stored, a.included] = ['single', 'up', 70_000, 500]
+    ;[a.role, a.state, a.stored, a.onDa] = ['single', 'up', 70_000, 500]
     await expect.poll(final, soon).toBe(500)
-    a.included = null
+    a.onDa = null
     await expect.poll(() => ask(finalBlock), soon).toMatchObject({ error: unknown })
+  })
+
+  test("another chain's blobs neither raise the finalized block nor hold it back", async () => {
+    const { a, b, c, final, proxy, readers } = await clusterAt(800)
+    a.onDa = 667
+    // DA still takes this chain's headers, and the followers count the data of the other chain.
+    b.counters = { submitted: 700, submittedData: 667, included: 763 }
+    // The count of data passes empty blocks without DA.
+    c.counters = { submitted: 660, submittedData: 790, included: 763 }
+    await proxy.reload()
+    await expect.poll(final, soon).toBe(667)
+    ;[a.role, a.state, b.role] = ['down', 'dead', 'leader']
+    await readers('c')
+    await proxy.reload()
+    expect(await final()).toBe(667)
+    // A foreign header has removed the mark of block 764 on both.
+    b.counters = { submitted: 780, submittedData: 775, included: 763 }
+    await expect.poll(final, soon).toBe(775)
+    // A single sequencer continues on a follower's store, or on one that was taken back.
+    ;[a.role, a.state, a.stored] = ['single', 'up', 800]
+    a.counters = { submitted: 667, submittedData: 667, included: 763 }
+    await expect.poll(final, soon).toBe(667)
+    a.counters = { submitted: 667, submittedData: 667, included: 650 }
+    await expect.poll(final, soon).toBe(650)
   })
 
   test('a client that lacks the included block is not asked for it', async () => {
     const { a, b, c, result, hold } = await cluster()
     // In its first four seconds the proxy lets no client lag at all.
     await sleep(4_200)
-    a.included = 2
+    a.onDa = 2
     for (const one of [a, b]) one.blocks.push('0xa2')
     // A read would show the block, so the proxy's next questions tell that it knows both heights.
     const asked = () => [a.includedAsked, a.bodies.length, b.bodies.length]
@@ -66,7 +90,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
 
   test('a tag in the place of a block is replaced, however it is written; elsewhere it is data or an error', async () => {
     const { all, a, ask, post, final } = await clusterAt(30)
-    a.included = 17
+    a.onDa = 17
     await expect.poll(final, soon).toBe(17)
     const bodies = () => all.flatMap((one) => one.bodies.splice(0))
     /** The parameters with which the call reaches a client. */
@@ -125,7 +149,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
 
   test('a call that also asks for another protocol is a call like any other', async () => {
     const { a, url, final } = await clusterAt(5)
-    a.included = 2
+    a.onDa = 2
     await expect.poll(final, soon).toBe(2)
     const upgrading = async (body: string) => {
       const asked = request(url, { method: 'POST', headers: { connection: 'upgrade', upgrade: 'other' } })

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import { expect, onTestFinished } from 'vitest'
 import { type WebSocket, WebSocketServer } from 'ws'
+import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import { holdVariable, single } from '../../../src/traffic/proxy-config.ts'
 import { host, proxyFor, served } from '../real-proxy.ts'
 
@@ -37,8 +38,12 @@ export class Member {
   role: 'follower' | 'leader' | 'single' | 'down' = 'follower'
   state: 'up' | 'hangs' | 'dead' = 'up'
   stored = 1
-  /** The node's included height; null before the first. */
-  included: number | null = null
+  /** The node's heights on DA; null before the first. */
+  counters: Record<'submitted' | 'submittedData' | 'included', number | null> = {
+    submitted: null,
+    submittedData: null,
+    included: null,
+  }
   includedAsked = 0
   /** More requests at once get status 429. */
   limit = 500
@@ -62,6 +67,11 @@ export class Member {
 
   constructor(name: string) {
     this.name = name
+  }
+
+  /** Every block up to this one is on DA, and the node knows that. */
+  set onDa(height: number | null) {
+    this.counters = { submitted: height, submittedData: height, included: height }
   }
 
   count(method: string): number {
@@ -107,11 +117,13 @@ export class Member {
   }
 
   #metadata(body: string, response: ServerResponse): void {
-    this.includedAsked++
-    if (this.included === null || JSON.parse(body).key !== 'd')
-      return void response.writeHead(404).end('{"code":"not_found"}')
+    const names = ['submitted', 'submittedData', 'included'] as const
+    const name = names.find((one) => counterKeys[one] === JSON.parse(body).key)
+    if (name === 'included') this.includedAsked++
+    const height = name === undefined ? null : this.counters[name]
+    if (height === null) return void response.writeHead(404).end('{"code":"not_found"}')
     const value = Buffer.alloc(8)
-    value.writeBigUInt64LE(BigInt(this.included))
+    value.writeBigUInt64LE(BigInt(height))
     response.end(JSON.stringify({ value: value.toString('base64') }))
   }
 
