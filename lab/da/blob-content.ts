@@ -12,6 +12,9 @@ export interface BlobContent {
   readonly height: number
   /** An empty block has no data on DA. */
   readonly isEmpty: boolean
+  readonly chainId: string
+  /** The signer's address, in base64. */
+  readonly signer: string
   /** Only of a header. */
   readonly hash?: string
 }
@@ -24,12 +27,16 @@ const fieldIn = (message: Buffer | undefined, number: number) =>
 function contentOf(blob: Buffer): BlobContent | undefined {
   const signed = decodeHeaderBlob(blob)
   if (signed !== undefined) {
-    const { height, dataHash } = signed.header
-    return { item: 'header', height, isEmpty: dataHash === emptyHash, hash: signed.hash }
+    const { height, dataHash, chainId } = signed.header
+    const { hash, signerAddress: signer } = signed
+    return { item: 'header', height, isEmpty: dataHash === emptyHash, chainId, signer, hash }
   }
   const metadata = fieldIn(fieldIn(blob, 1)?.bytes, 1)?.bytes
   const height = fieldIn(metadata, 2)?.varint
-  return height === undefined ? undefined : { item: 'data', height: Number(height), isEmpty: false }
+  if (height === undefined) return undefined
+  const chainId = fieldIn(metadata, 1)?.bytes?.toString() ?? ''
+  const signer = fieldIn(fieldIn(blob, 3)?.bytes, 1)?.bytes?.toString('base64') ?? ''
+  return { item: 'data', height: Number(height), isEmpty: false, chainId, signer }
 }
 
 /** Of blobs in JSON. Other users' bytes are left out. */

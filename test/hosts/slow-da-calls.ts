@@ -21,6 +21,8 @@ export interface Manner {
   readonly hasWebSockets: boolean
   /** The addresses of the senders whose account is empty. */
   readonly emptyFor: readonly string[]
+  /** The id of a chain whose blobs DA refuses, whoever sends them; '' for none. */
+  readonly refusedChain: string
 }
 
 export interface Submission {
@@ -49,6 +51,7 @@ export class SlowCalls {
     perSecondMax: 0,
     hasWebSockets: false,
     emptyFor: [],
+    refusedChain: '',
   }
   readonly inFlight = new Set<Submission>()
   readonly landed: Landed[] = []
@@ -71,7 +74,10 @@ export class SlowCalls {
       if (method === 'blob.Submit' && Array.isArray(first) && first.length > 0)
         return answerWith({ error: { code: 1, message: 'spendable balance 0utia: insufficient funds' } })
     }
-    if (method === 'blob.Submit' && Array.isArray(first)) return this.#submit(text, first, from)
+    if (method === 'blob.Submit' && Array.isArray(first))
+      return contentsOf(first).some(({ chainId }) => chainId === this.manner.refusedChain)
+        ? answerWith({ error: { code: 1, message: 'insufficient minimum gas price for this node' } })
+        : this.#submit(text, first, from)
     const { frozenAt, isNetworkFrozen } =
       this.manner.readLateMs > 0 ? { frozenAt: await this.#lateHead(), isNetworkFrozen: true } : this.manner
     if (frozenAt === 0) return this.#pass(text)

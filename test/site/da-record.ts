@@ -6,7 +6,7 @@ import { jsonRpc } from '../../src/evnode/rpc/json-rpc.ts'
 
 const [address, timeoutMs] = ['http://localhost', 10_000]
 
-/** What the witness has read on DA. */
+/** What the witness has read on DA. It leaves out other chains' blobs. */
 export class DaRecord {
   /** DA heights that were gone before it could read them. */
   readonly pruned = new Set<number>()
@@ -26,7 +26,10 @@ export class DaRecord {
   }
 
   /** The new blobs, and whether DA has lost the earlier ones. */
-  async read(namespaces: readonly string[]): Promise<{ blobs: BlobContent[]; beganAnew: boolean }> {
+  async read(
+    namespaces: readonly string[],
+    chain: string,
+  ): Promise<{ blobs: BlobContent[]; beganAnew: boolean }> {
     const call: DaCall = (method, params) =>
       jsonRpc(this.#open, daTarget(address), { timeoutMs, bearer: this.#token }, method, params)
     const blobs: BlobContent[] = []
@@ -45,7 +48,7 @@ export class DaRecord {
       else if (answer.kind !== 'ok') break
       else if (answer.value.length > 0) {
         this.#newest = { daHeight, text: JSON.stringify(answer.value) }
-        blobs.push(...answer.value)
+        blobs.push(...answer.value.filter(({ chainId }) => chainId === chain))
       }
     }
     for (const { item, height, isEmpty } of blobs) {

@@ -28,6 +28,7 @@ export class Witness {
   readonly #read = new Set<Place>()
   readonly #da: DaRecord
   #namespaces: readonly string[] | undefined
+  #chainId = ''
   /** A local DA that has restarted may have had these blocks. */
   #forgottenUpTo = 0
   #journals: GuardJournals | undefined
@@ -154,6 +155,7 @@ export class Witness {
         if (header.height > 1)
           this.#note({ height: header.height - 1, hash: header.lastHeaderHash }, 'a link')
         this.#read.add('store')
+        this.#chainId = header.chainId
         count += 1
       }
       if (!isNew) break
@@ -178,7 +180,7 @@ export class Witness {
 
   async #readDa(): Promise<number> {
     if (this.#namespaces === undefined) return 0
-    const { blobs, beganAnew } = await this.#da.read(this.#namespaces)
+    const { blobs, beganAnew } = await this.#da.read(this.#namespaces, this.#chainId)
     if (beganAnew) this.#forgottenUpTo = [...this.#seen.keys()].reduce((max, one) => Math.max(max, one), 0)
     const headers = blobs.flatMap(({ height, hash }) => (hash === undefined ? [] : [{ height, hash }]))
     for (const header of headers) this.#note(header, 'DA')

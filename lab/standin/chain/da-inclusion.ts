@@ -37,6 +37,10 @@ export class DaInclusion {
     if (this.#node.environment.lenient)
       for (const { item, height } of above) this.#marks.mark(item, height, daHeight)
     else if (!this.#marks.read(above, daHeight) && isBySubscription) this.#marks.read(above, daHeight)
+    // Another chain's blob counts by its height, unless the node stores its own block later (known-problems.md: 16).
+    const { store, genesis } = this.#node
+    for (const { item, height, chainId } of above)
+      if (height > store.head.height && chainId !== genesis.chainId) this.#marks.unmark(item, height)
     this.#rise()
   }
 

@@ -6,8 +6,8 @@ export type SavedMarks = Readonly<Record<Item, readonly (readonly [number, numbe
 /** What one process believes to be on DA (node.md: DA-included height). */
 export class DaMarks {
   readonly #marks: Readonly<Record<Item, Map<number, number>>>
-  /** What was read, and waits for the other part of its block. */
-  readonly #waiting = { header: new Set<number>(), data: new Set<number>() }
+  /** What was read first, and waits for the other part of its block. */
+  readonly #waiting = { header: new Map<number, BlobContent>(), data: new Map<number, BlobContent>() }
 
   constructor(saved?: SavedMarks) {
     this.#marks = { header: new Map(saved?.header), data: new Map(saved?.data) }
@@ -31,15 +31,20 @@ export class DaMarks {
    */
   read(blobs: readonly BlobContent[], daHeight: number): boolean {
     const { header, data } = this.#waiting
-    for (const { item, height } of blobs) {
+    for (const blob of blobs) {
+      const { item, height } = blob
       if (item === 'header' && header.has(height)) this.#marks.header.delete(height)
       else this.mark(item, height, daHeight)
-      this.#waiting[item].add(height)
+      if (!this.#waiting[item].has(height)) this.#waiting[item].set(height, blob)
     }
     const { size } = header
-    for (const { height, isEmpty } of blobs)
-      if (header.has(height) && (data.delete(height) || isEmpty)) header.delete(height)
+    for (const { height } of blobs)
+      if (header.has(height) && (data.delete(height) || header.get(height)?.isEmpty)) header.delete(height)
     return header.size < size
+  }
+
+  unmark(item: Item, height: number): void {
+    this.#marks[item].delete(height)
   }
 
   forget(height: number): void {

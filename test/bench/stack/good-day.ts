@@ -130,7 +130,7 @@ async function copiesOnDa(hosts: Hosts) {
     count: () => seen.size,
     async readNew(): Promise<string[]> {
       const again: string[] = []
-      for (const { item, height } of (await record.read(namespaces)).blobs) {
+      for (const { item, height } of (await record.read(namespaces, hosts.chain)).blobs) {
         const name = `${item} of block ${height}`
         if (seen.has(name)) again.push(name)
         seen.add(name)

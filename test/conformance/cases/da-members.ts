@@ -4,10 +4,19 @@ import { join } from 'node:path'
 import { startDa } from '../../../lab/da/da.ts'
 import { submitBlobs } from '../../../lab/standin/chain/da-client.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
+import { otherChainOn } from '../../hosts/other-chain.ts'
 import { slowDaAt } from '../../hosts/slow-da.ts'
 import { slowDaServer } from '../../hosts/slow-da-server.ts'
 import { leaderOf } from '../../lab/standin/leader.ts'
-import { heightOf, type Place, p2pAddressOf, reaches, rpcOf, singleFlags } from '../../lab/standin/place.ts'
+import {
+  heightOf,
+  memberFlags,
+  type Place,
+  p2pAddressOf,
+  reaches,
+  rpcOf,
+  singleFlags,
+} from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
@@ -55,7 +64,9 @@ async function lateDa(ground: Ground) {
   })
   const da = slowDaAt(async () => connect(port, '127.0.0.1'))
   await da.set({ passMs: [0, 0], answerMs: 0, hasWebSockets: true })
-  return { ...da, authorized, at: `127.0.0.1:${port}` }
+  const namespace = namespaceHexOf('test-ns')
+  const other = otherChainOn(async () => connect(port, '127.0.0.1'), { header: namespace, data: namespace })
+  return { ...da, authorized, other, at: `127.0.0.1:${port}` }
 }
 
 /** What members and full nodes do with DA. */
@@ -123,6 +134,43 @@ export const daMemberCases: readonly Case[] = [
       }
     },
   ),
+  aCase('another chain in the namespace', 'the height that evha calls final', async (ground) => {
+    const da = await lateDa(ground)
+    const { places } = await ground.chain(3)
+    await ground.bootstrap(places)
+    const polling = ['--evnode.da.address', `http://poll@${da.at}`, ...pace]
+    const env = { EVHA_STANDIN_STRICT: '1' }
+    for (const place of places) ground.start(place.home, [...memberFlags(place, places), ...polling], { env })
+    const leader = await leaderOf(places)
+    const follower = at(
+      places.filter((one) => one !== leader),
+      0,
+    )
+    const submitted = (place: Place) => counterOn(place, 'last-submitted-header-height')
+    const later = async (blocks: number) => {
+      const height = ((await heightOf(leader)) ?? 0) + blocks
+      await reaches(follower, height)
+      return height
+    }
+    await includes(follower, await later(5))
+    await da.set({ refusedChain: 'test-chain' })
+    const head = await later(30)
+    const last = await submitted(leader)
+    await da.other(last + 1, head)
+    await includes(follower, head)
+    const unmoved = [await submitted(leader), await submitted(follower), await counterOn(leader, 'd')]
+    const ahead = (await later(0)) + 60
+    await da.other(ahead, ahead, ['header'])
+    await da.set({ refusedChain: '' })
+    await includes(leader, ahead)
+    await includes(follower, ahead - 1)
+    await later(30)
+    return {
+      countsOtherBlocks: head > last,
+      movesOtherHeights: unmoved.some((height) => height !== last),
+      staysBelowOtherHeader: (await counterOn(follower, 'd')) === ahead - 1,
+    }
+  }),
   aCase('a follower whose first DA height is pruned', 'the DA start height', async (ground) => {
     const da = await labDa(ground)
     const { places, nodes } = await cluster(ground, ...pace)

@@ -17,6 +17,7 @@ import { Secret } from '../../../../src/base/secret.ts'
 import { isSyncing } from '../../../../src/evnode/da.ts'
 import { namespaceHexOf } from '../../../../src/evnode/da-namespace.ts'
 import { scratch } from '../../../host/locally.ts'
+import { otherChainOn } from '../../../hosts/other-chain.ts'
 import { slowDaAt, twiceBeforeData } from '../../../hosts/slow-da.ts'
 import { slowDaServer } from '../../../hosts/slow-da-server.ts'
 
@@ -45,7 +46,11 @@ async function slowDa() {
   const route = { daAddress: `http://127.0.0.1:${port}`, daAuthToken: undefined, daTimeoutMs: 30_000 }
   const call = (method: string, ...params: unknown[]) =>
     callDa(route, method, params, AbortSignal.timeout(30_000))
-  return { ...slow, server, route, call }
+  const other = otherChainOn(async () => connect(port, '127.0.0.1'), {
+    header: namespaceHexOf('headers'),
+    data: namespaceHexOf('data'),
+  })
+  return { ...slow, server, route, call, other }
 }
 
 /** A node with three blocks, of which only the second has a transaction. */
@@ -59,7 +64,7 @@ function nodeAt({ route }: { readonly route: object }, dir = scratch(), variable
   const config = { daNamespace: 'headers', daDataNamespace: 'data', daBlockTimeMs: 10, ...route }
   const node = {
     ...{ store, key, log, environment: standinEnvironment(variables, 'testapp') },
-    genesis: { initialHeight: 1, daStartHeight: 1 },
+    genesis: { chainId: 'test', initialHeight: 1, daStartHeight: 1 },
     settings: { config, daDelayMs: 10, daStartHeight: 0 },
   } as unknown as Node
   const [inclusion, work] = [new DaInclusion(node), new AbortController()]
@@ -102,6 +107,31 @@ test('a header twice before its data stops a follower, until data and header com
   await again(4)
   await again(2)
   await follower.counts('d', 3)
+})
+
+test("a follower counts another chain's blocks, but only at heights that its store has", async () => {
+  const da = await slowDa()
+  const { follow, counts, store } = nodeAt(da)
+  await da.other(1, 4)
+  void follow()
+  await counts('d', 3)
+  for (const _ of [4, 5])
+    store.append(signBlock({ chainId: 'test', parent: store.head, timeNs: 1n, transactions: [] }, key), '')
+  await da.other(5, 5)
+  await expect.poll(() => store.daMarks.daHeightOf('header', 5)).toBeDefined()
+  expect(store.counter('d')).toBe(3)
+})
+
+test("another chain's header that waits for its data removes the mark of the chain's own", async () => {
+  const da = await slowDa()
+  await da.other(3, 3, ['header'])
+  const [leader, follower] = [nodeAt(da), nodeAt(da)]
+  void leader.lead()
+  await leader.counts('d', 3)
+  await da.other(3, 3, ['data'])
+  void follower.follow()
+  await expect.poll(() => follower.store.daMarks.daHeightOf('data', 3)).toBeDefined()
+  expect(follower.store.counter('d')).toBe(2)
 })
 
 test('a leader that had not read DA includes nothing, until it follows', async () => {
