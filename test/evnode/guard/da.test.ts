@@ -5,7 +5,8 @@ import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Da, dataOf3, FakeDa, forge, headers, listening, refusal } from './fake-da.ts'
+import { otherBlock } from '../../hosts/other-chain.ts'
+import { chainId, type Da, dataOf3, FakeDa, forge, headers, listening, refusal } from './fake-da.ts'
 
 const forged = Buffer.from(headers[0]?.data ?? '', 'base64').fill(99, 5, 6)
 /** The member has seen the header of block 2 at DA height 151. */
@@ -47,6 +48,23 @@ test.each<[string, Da['blobs'], string]>([
 
 test('a guard that cannot verify the known header does not trust its verdict on a higher one', async () => {
   expect(await compared({ 151: { result: headers.slice(0, 2).map(forge) } })).toBe('header-not-found')
+})
+
+test.each(['staging', chainId])('another key writes to the namespace, with the chain id %s', async (id) => {
+  const other = (height: number) => ({ result: [{ data: otherBlock(height, id).header }] })
+  const overdue = { d: 9, 'rhb/9/h': 290, 'rhb/2/h': 151, 'last-submitted-header-height': 2 }
+  const notedOther = { d: 2, 'rhb/2/h': 160 }
+  expect(
+    await Promise.all([
+      compared({ 200: other(90) }),
+      compared({ 155: { result: headers }, 200: other(90) }),
+      compared({ 290: other(9) }, { counters: overdue }),
+      compared({ 160: other(2) }, { counters: notedOther }),
+      // Another chain's header alone does not show that the guard can read its own.
+      compared({ 151: other(2) }),
+      compared({ 151: { result: headers.slice(0, 2).map(forge) }, 160: other(2) }, { counters: notedOther }),
+    ]),
+  ).toEqual(['0', '5', '0', '0', 'header-not-found', 'header-not-found'])
 })
 
 test('without OpenSSL 3 a higher header is a doubt: it neither counts nor is dismissed', async () => {

@@ -22,6 +22,7 @@ const blobsOf = (name: string) => (JSON.parse(recorded(name)) as { result: Blob[
 /** Of the blocks 1 to 5. Only block 3 has transactions. */
 export const headers = blobsOf('GetAll-8')
 export const dataOf3 = blobsOf('GetAll-9').slice(0, 1)
+export const chainId = /"chainId":"([^"]+)/.exec(recorded('block-2'))?.[1] ?? ''
 /** The same blob with one byte of its content changed. */
 export const forge = (blob: Blob): Blob => ({
   ...blob,

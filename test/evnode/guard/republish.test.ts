@@ -3,10 +3,13 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { daStartDir, daStartFile, daStartVariable } from '../../../src/evnode/unit/da-start.ts'
+import { otherBlock } from '../../hosts/other-chain.ts'
 import { type Blob, dataOf3, FakeDa, forge, headers, refusal } from './fake-da.ts'
 
 const counters = { d: 2, 'rhb/2/h': 151, 'rhb/2/d': 151 }
 const [third, fourth] = [headers.slice(2, 3), headers.slice(3, 4)]
+const otherOf = (height: number, item: 'header' | 'data') => [{ data: otherBlock(height)[item] }]
+const [otherHeader, otherData] = [otherOf(3, 'header'), otherOf(3, 'data')]
 const daWith = (blobs: Readonly<Record<number, readonly Blob[]>>, places = {}) =>
   new FakeDa({
     counters: { ...counters, ...places },
@@ -16,6 +19,19 @@ const daWith = (blobs: Readonly<Record<number, readonly Blob[]>>, places = {}) =
 test.each<[string, Record<number, Blob[]>, string]>([
   ['DA has nothing of it', {}, 'missing'],
   ['its data is still under way', { 152: third, 160: third }, 'missing'],
+  ['DA has only the block of another chain', { 152: otherHeader, 160: otherData }, 'missing'],
+  ['only another chain has data', { 152: third, 160: otherData }, 'missing'],
+  ["another chain's header waited", { 150: otherHeader, 152: third, 160: dataOf3 }, 'repeated 152'],
+  [
+    "another chain's header came before its data",
+    { 152: third, 155: otherHeader, 160: dataOf3 },
+    'repeated 155',
+  ],
+  [
+    "another chain's block was complete before it",
+    { 149: otherHeader, 150: otherData, 152: third, 160: dataOf3 },
+    'unread 149',
+  ],
   ['DA has it once', { 152: third, 160: dataOf3 }, 'unread 152'],
   ['its header came again after its data', { 152: third, 160: dataOf3, 170: third }, 'unread 152'],
   ['its data came first', { 145: dataOf3, 152: third }, 'unread 145'],
@@ -134,6 +150,13 @@ test('forged data hides no repeat, and the guard pays for no forged blob', async
   const da = daWith({ 150: [...third, ...dataOf3].map(forge), 152: third, 160: third, 170: dataOf3 })
   await da.run(republish)
   expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
+})
+
+test("it publishes the blocks that another chain's headers have displaced, and none of that chain", async () => {
+  const waiting = [...otherHeader, ...otherOf(4, 'header')]
+  const da = daWith({ 150: waiting, 152: headers.slice(2), 160: [...otherData, ...dataOf3] })
+  await da.run(republish)
+  expect(da.submitted).toEqual([[[...dataOf3, ...third, ...fourth], {}]])
 })
 
 test('a forged header is no second copy, of the next block or of a later one', async () => {

@@ -5,11 +5,18 @@ pruned='below Tail|outside sampling window'
 # After its content and its signature a blob has only its signer, and a second signature.
 blobTailMax=220
 
+# A blob has its signer's key at any offset, and base64 has three forms for that.
+key_forms() {
+  local bytes
+  for bytes in 30 31 32; do base64 -d <<< "$chainKey" | tail -c "$bytes" | head -c 30 | base64; done | tr '\n' ' '
+}
+
 # list_blobs FIRST COUNT ABOVE [full]: reads COUNT answers of blob.GetAll, from the DA height FIRST on. Prints `DA_HEIGHT KIND BLOCK` for each blob
-# that names $chainId and a block above ABOVE, and with `full` also its JSON. KIND is data, header, or empty for the header of a block without data.
+# of a block above ABOVE, and with `full` also its JSON. KIND is data, header, or empty for the header of a block without data.
+# Without $chainId or $chainKey a blob is another chain's: its KIND begins with `other-`, and it has no JSON.
 # It fails unless it has understood every answer.
 list_blobs() {
-  tr '{' '\n' | CHAIN_ID=$chainId awk -v first="$1" -v wanted="$2" -v lowest="$3" -v isFull="${4:-}" -v pruned="$pruned" '
+  tr '{' '\n' | CHAIN_ID=$chainId awk -v keyForms="$(key_forms)" -v first="$1" -v wanted="$2" -v lowest="$3" -v isFull="${4:-}" -v pruned="$pruned" '
     function digit(k) { return index("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/", substr($0, begin + 7 + k, 1)) - 1 }
     function byte(   k) { if (at >= end) { at++; return 0 } k = int(at * 4 / 3) + 1; return int((digit(k) * 64 + digit(k + 1)) / 4 ^ (2 - at++ % 3)) % 256 }
     function varint(   value, scale, one) {
@@ -18,6 +25,7 @@ list_blobs() {
     }
     function enter(   size) { size = varint(); if (at + size < end) end = at + size }
     function text(size,   found) { while (size-- > 0 && length(found) < 200) found = found sprintf("%c", byte()); return found }
+    function has_key(   forms, k) { for (k = split(keyForms, forms); k > 0; k--) if (index($0, forms[k])) return 1 }
     # Sets `block`. Data begins with its metadata, which begins with the chain id. A header begins with its version.
     function kind(   found, idTag, tag, fields, size, after, id) {
       at = block = 0; end = length($0) * 3 / 4
@@ -34,12 +42,12 @@ list_blobs() {
         if (tag == 50 && found == "empty" && size > 0 && !(byte() == 110 && byte() == 52 && byte() == 11 && byte() == 156)) found = "header"
         at = after
       }
-      return at == end && id "" == ENVIRON["CHAIN_ID"] "" ? found : ""
+      return at != end ? "" : id "" == ENVIRON["CHAIN_ID"] "" && has_key() ? found : "other-" found
     }
     (begin = index($0, "\"data\":\"")) > 0 {
       if ((found = kind()) == "" || block <= lowest + 0 || block >= 1e15) next
       printf "%.0f %s %.0f", first + understood - 1, found, block
-      if (isFull == "") print ""; else print " {" substr($0, 1, index($0, "}"))
+      if (isFull == "" || found ~ /^other/) print ""; else print " {" substr($0, 1, index($0, "}"))
       next
     }
     /"result":(\[|null)|blob: not found/ || $0 ~ pruned { understood++ }
@@ -76,6 +84,7 @@ keep_authentic() {
   local line
   # Bash reads a pipe byte by byte, and a file in blocks.
   while read -r line; do
+    [[ ${line:0:30} != *other-* ]] || continue
     verify_blob "$line"
     case $? in 0) printf '%s\n' "$line" ;; 2) return 1 ;; esac
   done < "$1"

@@ -37,6 +37,12 @@ ask_synced_head() {
   daHead=$networkHead
 }
 
+# read_around DA_HEIGHT: sets $blobs to the headers of the DA heights before and after it.
+read_around() {
+  begin_rounds
+  ask_da_head && read_round $(($1 > 64 ? $1 - 63 : 1)) $(($1 + 64 < daHead ? $1 + 64 : daHead)) 0 "$headerSpace"
+}
+
 # finds_header BLOCK DA_HEIGHT: the member has seen that header there. A reader that misses it would miss a higher one too.
 finds_header() {
   lack=no-answer
@@ -45,17 +51,20 @@ finds_header() {
   [[ $daAnswer != *'from the future'* ]] || { lack='header-not-found' && return 1; }
   blobs=$(list_blobs "$2" 1 $(($1 - 1)) <<< "$daAnswer") || return
   lack='header-not-found'
-  grep -qxE "$2 (header|empty) $1" <<< "$blobs" || return
+  grep -qxE "$2 (other-)?(header|empty) $1" <<< "$blobs" || return
+  # The node may have noted another chain's header of that height. Then one of its own chain must lie nearby.
+  grep -qxE "$2 (header|empty) $1" <<< "$blobs" || read_around "$2" || return
   # A guard that takes the chain's own header for a forged one would overlook a higher one too.
-  ! can_verify || [ -n "$(authentic_blobs "$1" "$2" | cut -d ' ' -f 1; forget_blobs)" ]
+  if can_verify; then [[ $(highest_among 0) == [1-9]* ]]; else grep -qE '^[0-9]+ (header|empty) ' <<< "$blobs"; fi
 }
 
 # Sets $daHead, and $lack to the evidence that is missing. A member that has included no block knows of no header.
 has_da_evidence() {
   local block
   lack=node-silent
-  ask_chain && ask_counter d || return
-  block=$number
+  ask_chain && ask_counter d && block=$number && ask_counter last-submitted-header-height || return
+  # Above the submitted height the node may have counted only another chain's blobs.
+  ((number == 0 || number >= block)) || block=$number
   ask_counter "rhb/$block/h" || return
   { ((block == 0 || number == 0)) || finds_header "$block" "$number"; } && ask_synced_head
 }
@@ -64,14 +73,14 @@ has_da_evidence() {
 # It fails when DA does, and for a header that it cannot verify.
 highest_among() {
   local places at headers block json
-  places=$(sort -k 3 -rn <<< "$blobs" | awk 'NF == 3 && $2 != "data" && !seen[$1]++ { print $1 }')
+  places=$(sort -k 3 -rn <<< "$blobs" | awk 'NF == 3 && ($2 == "header" || $2 == "empty") && !seen[$1]++ { print $1 }')
   for at in $places; do
     headers=$(read_piece "$at" "$at" "$1" "$headerSpace" full) || return
     while read -r _ _ block json; do
       [ -n "$json" ] || continue
       verify_blob "$json"
       case $? in 0) echo "$block" && return ;; 2) note da-lack no-openssl && return 1 ;; esac
-    done <<< "$(grep -v '^[0-9]* data ' <<< "$headers" | sort -k 3 -rn)"
+    done <<< "$(grep -E '^[0-9]+ (header|empty) ' <<< "$headers" | sort -k 3 -rn)"
   done
   echo 0
 }

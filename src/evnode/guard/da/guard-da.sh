@@ -88,14 +88,15 @@ read_round() {
 begin_rounds() { roundHeights=$((pieceHeights * piecesAtOnce)) failedRounds=0; }
 may_read_on() { ((failedRounds < 6)); }
 
-# authentic_blobs BLOCK DA_HEIGHT...: prints the full lines of that block's verified blobs. DA's answers stay until forget_blobs.
+# authentic_blobs BLOCK DA_HEIGHT...: prints the full lines of that block's verified blobs, and of other chains' at its height. DA's answers stay until forget_blobs.
 authentic_blobs() {
   local block=$1 at file=$volatile/da-blobs-$blobsOwner
   shift
   for at; do
     [ -e "$file-$at" ] || { read_piece "$at" "$at" 0 "$allSpaces" full > "$file-new" && mv -f "$file-new" "$file-$at"; } || return
-    grep -E "^[0-9]+ [a-z]+ $block " "$file-$at" > "$file-of-block"
+    grep -E "^[0-9]+ [a-z-]+ $block( |$)" "$file-$at" > "$file-of-block"
     (($? < 2)) && keep_authentic "$file-of-block" || return
+    grep -E '^[0-9]+ other-' "$file-of-block" || :
   done
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A reader of DA forgets a header that it meets while another copy waits for the block's data, and includes no block from there on (node.md: DA-included height).
+# A reader of DA forgets a header that it meets while another one of that height waits for its data, and includes no block from there on (node.md: DA-included height).
 # One more copy, together with the data, frees every reader: the members, and other people's full nodes. The copies are DA's own; nothing is signed.
 . guard-da.sh
 . guard-budget.sh
@@ -21,15 +21,18 @@ submissionMax=6500000
 # Then it prints `BLOCK DA_HEIGHT...` for each repeated block, with the places of its copies.
 judge_copies() {
   awk -v next_block="$(($1 + 1))" -v isSuspect="$2" '
-    function is_complete(block) { return copies[block] > 0 && (block in isEmpty || block in dataAt) }
-    function is_repeated(block) { return is_complete(block) && copies[block] > 1 && (isSuspect || isForgotten[block]) }
+    function is_complete(block) { return copies[block] > 0 && (block in isEmpty || block in hasData) }
+    function is_repeated(block) { return is_complete(block) && headers[block] > 1 && (isSuspect || isForgotten[block]) }
     NF < 3 { next }
     !lowest { lowest = $1 }
     # After each DA height a reader joins a waiting header with waiting data. A later copy of the header then waits anew.
-    $1 != readAt[$3] && headerWaits[$3] && ($3 in isEmpty || dataWaits[$3]) { headerWaits[$3] = dataWaits[$3] = 0 }
-    $2 == "data" { dataAt[$3] = $1; dataWaits[$3] = 1 }
+    $1 != readAt[$3] && (headerWaits[$3] ~ /empty/ || headerWaits[$3] && dataWaits[$3]) { headerWaits[$3] = dataWaits[$3] = 0 }
+    $2 == "data" { hasData[$3] = 1 }
     $2 == "empty" { isEmpty[$3] = 1 }
-    $2 != "data" { copies[$3]++; headerAt[$3] = $1; isForgotten[$3] = headerWaits[$3]; headerWaits[$3] = 1 }
+    $2 == "header" || $2 == "empty" { copies[$3]++ }
+    # The reader does not tell chains apart.
+    $2 ~ /data/ { dataWaits[$3] = 1 }
+    $2 !~ /data/ { headers[$3]++; headerAt[$3] = $1; if (!(isForgotten[$3] = !!headerWaits[$3])) headerWaits[$3] = $2 }
     { readAt[$3] = $1; places[$3] = places[$3] " " $1 }
     END {
       print is_repeated(next_block) ? "repeated " headerAt[next_block] : is_complete(next_block) ? "unread " lowest : "missing"
