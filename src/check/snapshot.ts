@@ -207,6 +207,8 @@ export interface OnDa {
   readonly contradicted: readonly number[]
   /** The same from earlier checks. */
   readonly earlier: readonly number[]
+  /** Another chain has headers at those heights. */
+  readonly isShared?: boolean
 }
 
 export interface DaHeights {
@@ -214,6 +216,7 @@ export interface DaHeights {
     readonly name: string
     readonly submitted: number
     readonly included: number
+    readonly counted: number
   }[]
   readonly submitted: Late | null
   /** Its DA node has pruned the place of its last included block, or has lost the blobs there. */

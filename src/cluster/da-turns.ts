@@ -108,10 +108,7 @@ export async function leaderMissesDa(context: DaContext, cluster: Led): Promise<
   if (cluster.leader === '') return false
   await beforeLeaderLeaves(context, cluster)
   const leader = leaderIn(cluster)
-  const followers = await progressOf(
-    context,
-    cluster.members.filter((host) => host !== leader),
-  )
+  const followers = (await progressOf(context, cluster.members)).filter(({ host }) => host !== leader)
   const read = highest(followers, 'included')
   const timeoutMs = countsWithinDaBlocks * (await configOn(context, leader)).daBlockTimeMs
   const follows = await until(context, { timeoutMs, everyMs: 250 }, async () =>

@@ -118,6 +118,23 @@ test('a leader without funds beside a bare majority gets the cause and the comma
   expect(findingOf('da-not-submitted', ...empty)?.cure).not.toContain('evha restart')
 })
 
+test('while submissions are overdue, check names the included heights that are false', () => {
+  const progress = [763, 667, 667].map((counted, k) => ({
+    name: `node-${k + 1}`,
+    submitted: 667,
+    included: 667,
+    counted,
+  }))
+  const overdue = { 'daHeights.submitted': { height: 667, waitedMs: 480e3, rises: false } }
+  expect(findingOf('da-not-submitted', overdue, { 'daHeights.progress': progress })?.what).toContain(
+    'These included heights are false: 763 on node-1. ',
+  )
+  expect(findingOf('da-not-submitted', overdue)?.what).not.toContain('false')
+  expect(judge(snapshotWith({ 'daHeights.progress': progress })).findings).toEqual(
+    judge(snapshotWith()).findings,
+  )
+})
+
 test('nobody is told to wait for a guard when DA has lost the blobs', () => {
   const late = { name: 'node-3', height: 9, waitedMs: 99e3, rises: false, isPruned: false, isLost: true }
   const lost = [{ 'daHeights.included': [late] }, on(3, { 'settings.guard.healsFinality': true })]

@@ -26,6 +26,7 @@ test('it no longer counts once the store has that block', () => {
 
 test('one block since the start does not show that the state fits', () => {
   expect(hasUsedItsState([takes(9), takes(10), opens(10), takes(11)])).toBe(false)
+  expect(hasUsedItsState([opens(10), takes(11), takes(11)])).toBe(false)
   expect(hasUsedItsState([opens(10), takes(11), takes(12)])).toBe(true)
 })
 

@@ -16,10 +16,12 @@ import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf, hostsOf } from '../hosts/hosts.ts'
+import { otherChainBeside } from '../hosts/other-chain.ts'
 import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import {
   followerOf,
+  headOf,
   heightOf,
   includedOf,
   includesHead,
@@ -359,6 +361,38 @@ journey(
         )
         await includesHead(hosts)
         expect(await journals(hosts)).toContain(`This member read DA from height ${place.value + 1}`)
+      },
+    )
+
+    stage(
+      'another chain writes to the namespace: check names the false heights, and every member becomes final',
+      async (hosts) => {
+        const [da, leader, other] = [slowDaOf(hosts), await leaderOf(hosts), await otherChainBeside(hosts)]
+        const followers = hosts.names.filter((host) => host !== leader)
+        await da.set({ emptyFor: hosts.names.map(addressOf) })
+        await makesBlocks(hosts)
+        const head = await until('blocks that DA has refused', async () => {
+          const [last, now] = [await includedOf(hosts, leader), await headOf(hosts, followers)]
+          return last !== undefined && now > last + 8 ? now - 2 : undefined
+        })
+        // These headers wait for their data, so the followers forget the chain's own header of that height.
+        await other(head + 1, head + 1, ['header', 'header'])
+        await other(head - 20, head)
+        const report = await until('overdue submissions', async () => {
+          const seen = await check(hosts)
+          return seen.findings.some(({ id }) => id === 'da-not-submitted') ? seen : undefined
+        })
+        const { what } = report.findings.find(({ id }) => id === 'da-not-submitted') ?? expect.fail()
+        for (const follower of followers) expect(what).toContain(`${head} on ${follower}`)
+        expect(Math.max(...(report.nodes ?? []).map(({ included }) => included ?? head))).toBeLessThan(head)
+        expect(report.findings.map(({ id }) => id)).not.toContain('guard-cannot-read-da')
+        await da.set({ emptyFor: [] })
+        await includesHead(hosts, [await leaderOf(hosts)])
+        await other(head + 1, head + 1, ['data'])
+        await other(1, 1)
+        expect((await check(hosts)).facts.map(([label]) => label)).toContain('DA namespace')
+        await includesHead(hosts)
+        expect(await journals(hosts)).toContain(`The headers of the blocks ${head + 1} to`)
       },
     )
 

@@ -9,8 +9,10 @@ export interface DaProgress {
   readonly host: Host
   /** The last block whose header and data a leader has submitted; a follower learns it with each block. */
   readonly submitted: number
-  /** The member has seen every block up to this one on DA. Pruning and finality stop there. */
+  /** The member has seen every block up to this one on DA, and a leader has submitted them. */
   readonly included: number
+  /** The node's own included height. A follower counts another chain's blobs too (known-problems.md: 16). */
+  readonly counted: number
 }
 
 export type DaPace = Pick<NodeConfig, 'daBlockTimeMs' | 'daBatchMs'>
@@ -27,12 +29,16 @@ export async function readProgress(context: CommonContext, host: Host): Promise<
   const { submitted, submittedData, included } = counterKeys
   const [headers, data, seen] = await Promise.all([read(submitted), read(submittedData), read(included)])
   if (headers === null || data === null || seen === null) return null
-  return { host, submitted: Math.min(headers, data), included: seen }
+  const lower = Math.min(headers, data)
+  return { host, submitted: lower, included: Math.min(seen, lower), counted: seen }
 }
 
-/** Leaves out the members that do not answer. */
-export const progressOf = async (context: CommonContext, members: readonly Host[]): Promise<DaProgress[]> =>
-  (await Promise.all(members.map((host) => readProgress(context, host)))).filter((one) => one !== null)
+/** Leaves out the members that do not answer. A follower may have read a submission that only the leader knows yet. */
+export async function progressOf(context: CommonContext, members: readonly Host[]): Promise<DaProgress[]> {
+  const answers = await Promise.all(members.map((host) => readProgress(context, host)))
+  const all = answers.filter((one) => one !== null)
+  return all.map((one) => ({ ...one, included: Math.min(one.counted, highest(all, 'submitted')) }))
+}
 
 export const highest = (all: readonly DaProgress[], which: 'submitted' | 'included'): number =>
   Math.max(0, ...all.map((one) => one[which]))

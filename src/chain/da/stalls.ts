@@ -7,7 +7,7 @@ import { readBlock } from '../blocks.ts'
 import { heightOf } from '../head.ts'
 import { type DaProgress, highest, includeWithinMs, progressOf, submitWithinMs } from './progress.ts'
 import { type DaContext, daBy } from './route.ts'
-import { includedAt } from './start-height.ts'
+import { lastIncluded } from './start-height.ts'
 
 /** A height that is later than a healthy chain's. */
 export interface Late {
@@ -76,6 +76,19 @@ export async function inspectStalls(
   }
 }
 
+/**
+ * The end of a finding about overdue submissions; '' when no node counts more than is submitted. While submissions are
+ * on time, a follower is often ahead for a moment.
+ */
+export function falseHeightsInWords(
+  nodes: readonly (Pick<DaProgress, 'included' | 'counted'> & { readonly name: string })[],
+): string {
+  const ahead = nodes.filter(({ included, counted }) => counted > included)
+  if (ahead.length === 0) return ''
+  const heights = ahead.map(({ name, counted }) => `${counted} on ${name}`).join(', ')
+  return `. These included heights are false: ${heights}. DA has not confirmed those blocks, and a follower also counts another chain's blobs in the namespace`
+}
+
 /** How long the block after a height has waited, by one node's blocks; null when the node does not answer. */
 async function waitsOn(context: CommonContext, host: Host, { lazyMode, blockTimeMs }: NodeConfig) {
   const timeOf = async (height: number) =>
@@ -100,8 +113,9 @@ export async function lastBlobsOn(
   host: Host,
   config: NodeConfig,
 ): Promise<'there' | 'pruned' | 'lost' | null> {
-  const at = await includedAt(context, host)
-  if (at === null) return null
+  const place = await lastIncluded(context, host)
+  if (place === null) return null
+  const { block, at } = place
   const blobs = await orNull(context, () =>
     daBy(context, host, config).headerBlobs(Math.max(1, at), namespaceHexOf(config.daNamespace)),
   )
@@ -109,6 +123,7 @@ export async function lastBlobsOn(
   if (isPruned(blobs)) return 'pruned'
   // A member that has included nothing knows of no blob.
   if (at === 0) return null
-  if (blobs.kind === 'ok') return blobs.value.length === 0 ? 'lost' : 'there'
+  // The node has seen a header of that height there, perhaps another chain's.
+  if (blobs.kind === 'ok') return blobs.value.some(({ header }) => header.height === block) ? 'there' : 'lost'
   return isFromFuture(blobs) ? 'lost' : null
 }

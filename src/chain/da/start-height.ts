@@ -53,13 +53,16 @@ export async function keptStartHeight(context: CommonContext, host: Host): Promi
   return Number(/=(\d+)$/.exec(await runOk(context, host, reads('read the DA start height', read)))?.[1] ?? 0)
 }
 
-/** The DA height of the last block that a running node has included; 0 without one, null when the node does not answer. */
-export async function includedAt(context: CommonContext, host: Host): Promise<number | null> {
-  const included = await counterOf(context, host, counterKeys.included)
-  return included === null || included === 0
-    ? included
-    : counterOf(context, host, counterKeys.daHeightOf(included))
+/** The last block that a running node counts as included, and its DA height; 0 without one, null when the node does not answer. */
+export async function lastIncluded(context: CommonContext, host: Host) {
+  const block = await counterOf(context, host, counterKeys.included)
+  if (block === null) return null
+  const at = block === 0 ? 0 : await counterOf(context, host, counterKeys.daHeightOf(block))
+  return at === null ? null : { block, at }
 }
+
+export const includedAt = async (context: CommonContext, host: Host): Promise<number | null> =>
+  (await lastIncluded(context, host))?.at ?? null
 
 /** Headers and data are submitted side by side, so a later block's data may lie some DA heights lower. */
 const dataAheadMax = 10

@@ -111,6 +111,8 @@ export interface DaHeaders {
   readonly from: number
   readonly to: number
   readonly headers: readonly HeaderBlob[]
+  /** Other headers name another chain or proposer. */
+  readonly isShared: boolean
 }
 
 /** Reads DA back from its head to the height after `since`, through a node that answers. Throws NotChecked. */
@@ -132,6 +134,7 @@ export async function readDaHeaders(
   let lowest = Math.max(1, since > to ? 1 : Math.min(since + 1, to), to - daReadMax.heights + 1)
   const endMs = context.now() + stretched(context, daReadMax.ms)
   const headers: HeaderBlob[] = []
+  let isShared = false
   let from = to + 1
   while (from > lowest && (from > to || context.now() < endMs)) {
     const heights = Array.from({ length: Math.min(daHeightsAtOnce, from - lowest) }, (_, k) => from - 1 - k)
@@ -143,14 +146,13 @@ export async function readDaHeaders(
         break
       }
       from -= 1
-      headers.push(
-        ...answer.value.filter(
-          ({ header }) => header.proposerAddress === proposerAddress && header.chainId === chainId,
-        ),
-      )
+      for (const blob of answer.value)
+        if (blob.header.proposerAddress === proposerAddress && blob.header.chainId === chainId)
+          headers.push(blob)
+        else isShared = true
     }
   }
-  return { from, to, headers }
+  return { from, to, headers, isShared }
 }
 
 /** The heights at which DA has a signed header that most nodes do not have. Anybody can write to DA. */

@@ -218,7 +218,8 @@ export async function compareWithDa(
   const { hashes, ...chains } = compared.value
   if (!('value' in read)) return { chains: { value: chains }, onDa: read }
   const contradicted = contradictedBy(headers, hashes).filter((height) => !last.contradicted.includes(height))
-  const onDa: OnDa = { from: read.value.from, to: read.value.to, contradicted, earlier: last.contradicted }
+  const { headers: _, ...seen } = read.value
+  const onDa: OnDa = { ...seen, contradicted, earlier: last.contradicted }
   return { chains: { value: chains }, onDa: { value: onDa } }
 }
 

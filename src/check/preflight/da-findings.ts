@@ -2,7 +2,7 @@ import { inspectRoutes, type Routes } from '../../chain/da/access.ts'
 import { forcedFindings } from '../../chain/da/forced.ts'
 import { type DaPlace, daPlaceOf } from '../../chain/da/places.ts'
 import { inheritedRoute } from '../../chain/da/polling.ts'
-import { inspectStalls } from '../../chain/da/stalls.ts'
+import { falseHeightsInWords, inspectStalls } from '../../chain/da/stalls.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { Build } from '../../evnode/version.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
@@ -38,6 +38,7 @@ export async function daFindings(
 async function stallFindings(context: StepContext, config: NodeConfig): Promise<Finding[]> {
   const { name, unit } = context.source.spec
   const {
+    progress,
     submitted,
     included: [stuck],
   } = await inspectStalls(context, [context.source], config)
@@ -48,7 +49,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
       warns(
         'da-not-submitted',
         name,
-        `no block after ${submitted.height} reaches DA`,
+        `no block after ${submitted.height} reaches DA${falseHeightsInWords(progress.map((one) => ({ name, ...one })))}`,
         'the migration cannot be finished before a block of the cluster is on DA',
         `read what DA answers: journalctl -u ${unit} | grep 'DA.*submission failed'`,
         seen,

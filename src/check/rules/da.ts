@@ -4,7 +4,7 @@ import { duration } from '../../base/time-words.ts'
 import { byCommand, byRestart, jointFindings, submitBlockerIn } from '../../chain/da/access.ts'
 import { downtimesInWords } from '../../chain/da/forced.ts'
 import { placeOf } from '../../chain/da/outlook.ts'
-import type { Late } from '../../chain/da/stalls.ts'
+import { falseHeightsInWords, type Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
 import { readLog } from '../../cluster/da-turns.ts'
 import { daStartFlag, daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
@@ -95,11 +95,12 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot, snapshot: Snapshot,
   const { name } = leader.spec
   const why = 'blocks that are not on DA are not final, and only this cluster has them'
   const seen = `${lateness(submitted)}, and is not submitted`
+  const falseHeights = falseHeightsInWords(known(snapshot.daHeights).progress)
   if (submitted.rises)
     return warns(
       'da-catching-up',
       name,
-      'the leader is late in submitting blocks to DA, but is catching up',
+      `the leader is late in submitting blocks to DA, but is catching up${falseHeights}`,
       why,
       'wait, and check again',
       seen,
@@ -108,7 +109,7 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot, snapshot: Snapshot,
   return blocks(
     'da-not-submitted',
     name,
-    `it is the leader, and no block after ${submitted.height} reaches DA${cause === undefined ? '' : `: ${cause}`}`,
+    `it is the leader, and no block after ${submitted.height} reaches DA${cause === undefined ? '' : `: ${cause}`}${falseHeights}`,
     why,
     cureForLeader(leader, snapshot, roster),
     seen,

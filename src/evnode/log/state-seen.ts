@@ -52,6 +52,9 @@ function storedBy(event: LogEvent): number {
 /** The node has taken or made two blocks since it opened its store, or has run for longer than this log. */
 export function hasUsedItsState(events: readonly LogEvent[]): boolean {
   const opened = events.findLastIndex(({ kind }) => kind === 'initialized')
-  const blocks = events.slice(opened + 1).filter(({ kind }) => kind === 'syncing' || kind === 'produced')
-  return opened === -1 || blocks.length >= 2
+  // It also tries another chain's block from DA, and logs that height a second time.
+  const heights = events
+    .slice(opened + 1)
+    .flatMap((event) => (event.kind === 'syncing' || event.kind === 'produced' ? event.height : []))
+  return opened === -1 || new Set(heights).size >= 2
 }

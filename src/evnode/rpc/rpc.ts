@@ -26,7 +26,7 @@ export const counterKeys = {
   submitted: 'last-submitted-header-height',
   /** The same for data. It passes a block without transactions by itself. */
   submittedData: 'last-submitted-data-height',
-  /** The node has seen every block up to this one on DA. */
+  /** The node has seen a header and data for every height up to this one on DA, of any chain. */
   included: 'd',
   /** The DA height of an included block's header. */
   daHeightOf: (height: number) => `rhb/${height}/h`,

@@ -12,6 +12,9 @@ import type { CheckReport } from '../../run/api.ts'
 
 export const roundTripInWords = (ms: number | null): string => (ms === null ? 'not measured' : `${ms} ms`)
 
+const sharedNamespace =
+  'another chain writes to it, which can falsify or stop the included heights of followers and full nodes'
+
 /** What `check` prints for a cluster. */
 export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Verdict): CheckReport {
   const { chain } = runbook
@@ -62,6 +65,7 @@ export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Ver
               `${node}: head ${height}, submitted ${submitted}, included ${included}`,
             ] as const,
         ),
+      ...(ifKnown(snapshot.onDa)?.isShared === true ? [['DA namespace', sharedNamespace] as const] : []),
       ...daRows(snapshot),
       ['compared', comparedInWords(snapshot)],
       ...[...new Set(settings.map(({ binary }) => versionInWords(binary.version)))].map(

@@ -65,7 +65,10 @@ export const checkSchema = object({
       leads: truth('it makes the blocks'),
       height: orNull(z.number(), 'its head'),
       submitted: orNull(z.number(), 'the last block that it knows to be submitted to DA'),
-      included: orNull(z.number(), 'its DA-included height: it has seen every block up to this one on DA'),
+      included: orNull(
+        z.number(),
+        'its DA-included height, up to the last submitted block: it has seen every block up to this one on DA',
+      ),
     }),
   )
     .exactOptional()
