@@ -11,6 +11,7 @@ import { did, invocationOn } from '../../site/site.ts'
 import type { DaPlace } from './da.ts'
 import { goodDay } from './good-day.ts'
 import { loseEachHost, loseOnlyDaNode } from './lost-host.ts'
+import { otherChain } from './other-chain.ts'
 import { loginOf, Miss, newHost, type Outcome, proxyHost, type Scene, spareHost, types } from './scene.ts'
 
 const logins = {
@@ -128,6 +129,7 @@ export const stages = {
   drill,
   repair,
   replace,
+  'other-chain': otherChain,
   'lose-each': loseEachHost,
   'lose-da-node': loseOnlyDaNode,
 } satisfies Readonly<Record<string, (scene: Scene) => Promise<Outcome>>>
