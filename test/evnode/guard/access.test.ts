@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createServer as createTcpServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { withLibraries } from '../../../src/base/shell-files.ts'
@@ -11,7 +12,7 @@ import { type Da, FakeDa, listening, refusal } from './fake-da.ts'
 /** No block has reached DA for a minute. `logs` is whether the node has logged failed submissions. */
 const stalled = `print_config() { cat "$home/config/evnode.yaml"; }
 has_logged() { ((logs)); }
-logs=0 submittedBoth=7 unsentAge=60 submitWait=36
+logs=0 stored=12 submittedBoth=7 unsentAge=60 submitWait=36
 probe() { probe_da; read -r da < "$volatile/da"; echo "$da"; }`
 
 const probed = (da: Partial<Da>, commands = 'probe') =>
@@ -55,6 +56,18 @@ test('a member that has failed as the leader stays unable until its access chang
   expect(await fake.run(`${failsAsLeader}\nsubmittedBoth=8 probe`, url)).toBe('cannot-submit\nok')
 })
 
+test('a member that polls cannot submit when more waits than its POSTs may have', async () => {
+  const txs = { 7: 'A'.repeat(900_000), 8: 'A'.repeat(600_000), 12: 'A'.repeat(600_000) }
+  const polls = 'setting[da.address]=${setting[da.address]/\\/\\//\\/\\/poll@}'
+  const commands = `probe; logs=1 probe; ${polls}; probe; stored=11 probe`
+  expect((await probed({ postMax: 1_000_000, txs }, commands)).split('\n')).toEqual([
+    'ok',
+    'cannot-submit',
+    'cannot-submit',
+    'ok',
+  ])
+})
+
 const isGone = 'if is_da_gone; then echo gone; else echo there; fi'
 
 test('a DA node that is slow, or that refuses, is not gone', async () => {
@@ -66,6 +79,13 @@ test('a DA node that is slow, or that refuses, is not gone', async () => {
   ])
 })
 
+test('a DA node that is slow to answer TLS is not gone, and gets no secret without TLS', async () => {
+  let heard = ''
+  const port = await listening(createTcpServer((socket) => socket.on('data', (bytes) => (heard += bytes))))
+  expect(await new FakeDa({ blobs: {} }).run(isGone, `https://me:pw@127.0.0.1:${port}/k3y`)).toBe('there')
+  expect(heard).not.toMatch(/k3y|authorization/i)
+})
+
 test.skipIf(spawnSync('unshare', ['--net', 'iptables-legacy', '-S']).status !== 0)(
   'a DA node that drops packets is gone',
   () => {
@@ -73,7 +93,11 @@ test.skipIf(spawnSync('unshare', ['--net', 'iptables-legacy', '-S']).status !== 
 declare -A setting=([da.address]=http://poll@127.0.0.1:7980)
 . guard-access.sh
 ip link set lo up && iptables-legacy -A INPUT -p tcp --dport 7980 -j DROP
+${isGone}
+setting[da.address]=wss://127.0.0.1:7980/k3y
 ${isGone}`)
-    expect(spawnSync('unshare', ['--net', 'bash', '-c', program], { encoding: 'utf8' }).stdout).toBe('gone\n')
+    expect(spawnSync('unshare', ['--net', 'bash', '-c', program], { encoding: 'utf8' }).stdout).toBe(
+      'gone\ngone\n',
+    )
   },
 )

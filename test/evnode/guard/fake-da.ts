@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer, type RequestListener, type Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo, Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
@@ -44,6 +44,10 @@ export interface Da {
   readonly onSubmit?: object
   /** Its answer to a submission without blobs. */
   readonly onProbe?: object
+  /** A proxy closes the connection of a larger POST. */
+  readonly postMax?: number
+  /** The transactions of the member's blocks, as base64 by height. */
+  readonly txs?: Readonly<Record<number, string>>
   /** By account; '' is its own. */
   readonly balances?: Readonly<Record<string, number>>
   /** The member's counters. */
@@ -73,7 +77,11 @@ export class FakeDa {
   }
 
   readonly serve: RequestListener = async (request, response) => {
-    const body = (await json(request)) as { method: string; params: unknown[]; key: string }
+    if (Number(request.headers['content-length']) > (this.da.postMax ?? Infinity))
+      return void request.socket.destroy()
+    const body = (await json(request)) as { method: string; params: unknown[]; key: string; height: number }
+    const tx = this.da.txs?.[body.height]
+    if (tx !== undefined) return void response.end(JSON.stringify({ block: { data: { txs: [tx] } } }))
     const second = Math.floor(performance.now() / 1_000)
     if (request.url?.startsWith('/evnode')) return void response.end(this.#node(request.url, body.key))
     this.#counted = { second, requests: second === this.#counted.second ? this.#counted.requests + 1 : 1 }

@@ -195,6 +195,16 @@ test('a submission that was too large is halved, and has the next block in any c
   expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
 })
 
+test.each([
+  ['the next block', 2_500, [...dataOf3, ...third]],
+  ['its header alone, if its data does not', 2_000, third],
+])('behind a limit of POSTs it submits what passes: %s', async (_, postMax, blobs) => {
+  const da = daWith(twice)
+  da.da = { ...da.da, postMax }
+  await da.run(`smallPost=100; ${republish}`)
+  expect(da.submitted).toEqual([[blobs, {}]])
+})
+
 test("the node's limits of the price apply", async () => {
   const limits = {
     gas_price: 0.004,

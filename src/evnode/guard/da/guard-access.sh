@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What the guard finds out about its member's own DA node: whether it answers, takes submissions, or is gone.
 . guard-pause-da.sh
+. guard-republish.sh
 
 # The fee for the smallest blob (feeMin in celestia.ts).
 feeMin=320
@@ -17,6 +18,17 @@ read_funds() {
   while read -r amount; do ((${funds:-0} > amount)) || funds=$amount; done < <(sed -n 's/.*"amount": *"0*\([0-9]\{1,18\}\)".*/\1/p' <<< "$answers")
 }
 
+# A node that polls submits by POST, and its way to DA may limit those. The transactions that wait show how much a leader would send.
+takes_waiting_blocks() {
+  local block host=$rpcHost
+  [[ ${setting[da.address]:-} == *@* ]] || has_logged 'falling back to DA polling' all || return 0
+  [[ $host != *:* ]] || host="[$host]"
+  daWait=30 takes_post "$(for ((block = submittedBoth + 1; block <= stored && block <= submittedBoth + 500; block++)); do
+    ((block == submittedBoth + 1)) || echo next
+    printf '%s\n' "url = http://$host:$rpcPort/evnode.v1.StoreService/GetBlock" "data = {\"height\":$block}" 'header = Content-Type:application/json' globoff 'noproxy = *'
+  done | timeout 10 curl -q -s -K - 2>/dev/null | tr ']' '\n' | grep -o '"txs":.*' | head -c "$submissionMax" | wc -c)"
+}
+
 # Fails when the DA node cannot submit. Sets $access to all that the guard knows of it. Celestia checks the token and its consensus node
 # before it rejects an empty submission, which costs nothing.
 try_submission() {
@@ -24,7 +36,7 @@ try_submission() {
   [[ ! $(ask_da blob.Submit '[],{}') =~ \"result\"|no\ blobs\ provided ]] || isTaken=1
   read_funds
   access="$isTaken ${funds:--} $(cksum <<< "${setting[da.address]:-} ${setting[da.auth_token]:-}")"
-  ((isTaken && ${funds:-$feeMin} >= feeMin))
+  ((isTaken && ${funds:-$feeMin} >= feeMin)) && takes_waiting_blocks
 }
 
 # DA is tried only while no block reaches it. Not every cause shows in that trial, so a member that has failed as the leader
@@ -46,9 +58,14 @@ probe_da() {
   if ! daWait=10 ask_da_head; then note da bad; elif cannot_submit; then note da cannot-submit; else note da ok; fi
 }
 
-# A slow DA node accepts a connection at once. curl exits 28 after a timeout.
+# A slow DA node accepts a connection at once. curl exits 28 after a timeout. It may report no connection before TLS is done,
+# so it asks that port without TLS, and therefore without key and token.
 is_da_gone() {
   local connectedAfter
+  if [[ ${setting[da.address]:-} =~ ^(https|wss)://([^/?]*@)?(\[[^]]*\]|[^/?:]+)(:[0-9]+)? ]]; then
+    local proxy=${nodeVariable[HTTPS_PROXY]:-} unproxied=${nodeVariable[NO_PROXY]:-}
+    local -A setting=([da.address]="http://${BASH_REMATCH[3]}${BASH_REMATCH[4]:-:443}") nodeVariable=([HTTP_PROXY]="$proxy" [NO_PROXY]="$unproxied")
+  fi
   connectedAfter=$(daWait=1 da_options | curl -q -s -o /dev/null -K - -w '%{time_connect}')
   (($? == 28)) && [[ $connectedAfter != *[1-9]* ]]
 }

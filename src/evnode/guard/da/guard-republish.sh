@@ -11,8 +11,8 @@
 dataAheadMax=10 searchMax=20000 blocksAheadMax=4096
 # An earlier submission is looked for among so many blocks, and so many DA heights.
 blocksBackMax=4096 heightsBackMax=200
-# The node's own limit for one submission, in base64.
-submissionMax=6500000
+# The node's own limit for one submission, in base64, and a size that no proxy refuses.
+submissionMax=6500000 smallPost=30000
 
 # judge_copies INCLUDED IS_SUSPECT: reads the lines of list_blobs in the order of DA. Its first line says why the next block is not included:
 #   repeated DA_HEIGHT   a reader forgets its header at that height, which has the last copy. With IS_SUSPECT any second copy counts
@@ -142,7 +142,14 @@ submit_options() {
   echo "{${options#,}}"
 }
 
+# post_to_da METHOD PARAMS: prints the answer with its head. The body goes through a pipe, because AppArmor may keep curl from a file.
+post_to_da() { da_options | curl -q -s -i -H Expect: -K - --data-binary @<(printf '{"jsonrpc":"2.0","id":1,"method":"%s","params":[%s]}' "$1" "$2"); }
+
+# takes_post BYTES: whether a read passes that is padded to that size. It costs no fee.
+takes_post() { post_to_da header.LocalHead "$(printf "%$1s")" | head -c 100000 | grep -aq '"result"'; }
+
 # collect_copies BYTES IS_SUSPECT: sets $copies to the data and headers of the repeated blocks as JSON, as many as fit, and $lastCopied.
+# Data that exceeds $postMax stays out: its header alone frees a reader too, unless that reads the DA height twice.
 collect_copies() {
   local block places kind json header data file=$volatile/da-blobs-$blobsOwner-verified
   copies='' lastCopied=0
@@ -156,6 +163,7 @@ collect_copies() {
       if [ "$kind" = data ]; then : "${data:=,$json}"; else : "${header:=,$json}"; fi
     done < "$file"
     [ -n "$header" ] || continue
+    ((${#data} + ${#header} <= postMax)) || data=''
     ((lastCopied == 0 || ${#copies} + ${#data} + ${#header} <= $1)) || break
     copies+=$data$header lastCopied=$block
   done < <(tail -n +2 "$volatile/cause" | sort -n)
@@ -164,18 +172,21 @@ collect_copies() {
 # submit_copies INCLUDED IS_SUSPECT. The note `copies` has that block, its publications, and how often DA found them too large.
 # A refusal costs nothing, so it counts neither as a publication nor against the budget.
 submit_copies() {
-  local copies lastCopied body code=0 of='' count halved
+  local copies='' lastCopied postMax=$((2 * submissionMax)) code=0 of='' count halved
   { read -r of count halved < "$volatile/copies"; } 2>/dev/null
   [ "$of" = "$1" ] || count=0 halved=0
   # Another guard may have published them since the last search.
   search_da "$1" "$2" && grep -q "^$1 repeated" "$volatile/cause" && collect_copies $((submissionMax >> halved)) "$2"
+  # A proxy may refuse a large POST in any way, also by closing the connection.
+  while ((${#copies} > smallPost && postMax > smallPost)) && ! takes_post $((${#copies} + 1000)); do
+    postMax=$((${#copies} * 2 / 3))
+    takes_post 0 && collect_copies "$postMax" "$2" || copies=''
+  done
   rm -f "$volatile/cause"
-  [ -n "${copies:-}" ] || { [ -z "${blobsOwner:-}" ] || forget_blobs; return; }
-  body=$volatile/da-blobs-$blobsOwner-submission
-  printf '{"jsonrpc":"2.0","id":1,"method":"blob.Submit","params":[[%s],%s]}' "${copies#,}" "$(submit_options)" > "$body"
+  [ -n "$copies" ] || { [ -z "${blobsOwner:-}" ] || forget_blobs; return; }
   spend_remedy
   note copies "$1 $((count + 1)) $halved"
-  daAnswer=$(set -o pipefail; daWait=120 da_options | curl -q -s -i -H Expect: --data-binary "@$body" -K - | tail -c 2000) || code=$?
+  daAnswer=$(set -o pipefail; daWait=120 post_to_da blob.Submit "[${copies#,}],$(submit_options)" | tail -c 2000) || code=$?
   forget_blobs
   if [[ $daAnswer =~ \"result\":([1-9][0-9]{0,17}) ]]; then
     say "The headers of the blocks $(($1 + 1)) to $lastCopied were on DA twice in a row without their data, which stops finality on every node. The guard has published them again, at DA height ${BASH_REMATCH[1]}."
@@ -186,6 +197,7 @@ submit_copies() {
   # After a timeout DA may still publish them.
   if ((code == 7)) || [[ $daAnswer =~ \"error\"|^HTTP/[0-9.]+\ 4 && ! $daAnswer =~ timed\ out|deadline|mempool ]]; then refund_remedy; else count=$((count + 1)); fi
   note copies "$1 $count $halved"
-  daAnswer=${daAnswer##*$'\r\n\r\n'}
+  # Only DA's own reason is quoted: a proxy's page may repeat the address, which may have a key.
+  [[ $daAnswer =~ \"error\":\ *\{.* || $daAnswer =~ ^HTTP/[0-9.]+\ [0-9]+ ]] && daAnswer=${BASH_REMATCH[0]} || daAnswer="curl exits $code"
   log_for_member "The header of block $(($1 + 1)) is on DA twice in a row without its data. The guard could not publish it again: ${daAnswer:0:200}"
 }
