@@ -1,5 +1,6 @@
 // Where the stack's DA runs. The rest of the bench knows only `DaPlace`.
 
+import { readFileSync } from 'node:fs'
 import type { Open } from '../../../src/evnode/rpc/exchange.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { type SlowDa, slowDaAt, slowDaProgram } from '../../hosts/slow-da.ts'
@@ -15,25 +16,40 @@ export interface DaPlace {
   open(hosts: Hosts): Promise<Open>
   /** Puts the slow DA in front. DA keeps its address and its blobs, and open connections break. */
   slowDown(hosts: Hosts): Promise<void>
+  /** Puts the nginx of `EVHA_NGINX_BIN` in front in the same way, with its default limits. */
+  behindNginx(hosts: Hosts): Promise<void>
   /** The slow DA, if it is in front. */
   slow(hosts: Hosts): Promise<SlowDa | undefined>
 }
 
-const [port, slowPort] = [7980, 7981]
+const [port, slowPort, nginxPort] = [7980, 7981, 7982]
 
-/** Connections from outside the container go to the slow DA, which reaches the local DA over loopback. */
-const putInFront = `set -e
+/** Connections from outside the container go to the program that `start` runs, which reaches the local DA over loopback. */
+const putInFront = (ownPort: number, start: string) => `set -e
 inside="nsenter --net --target $(docker inspect --format '{{.State.Pid}}' local-da)"
-cat > /opt/evha/slow-da.cjs
-systemd-run -q --unit=slow-da $inside /opt/evha/node /opt/evha/slow-da.cjs
-$inside curl -sf -m 10 --noproxy '*' --retry 30 --retry-delay 1 --retry-connrefused -d '{"hasWebSockets":true}' 127.0.0.1:${slowPort}/slow/manner
-$inside iptables -t nat -A PREROUTING -p tcp --dport ${port} -j REDIRECT --to-ports ${slowPort}
+ask() { $inside curl -sf -m 10 --noproxy '*' --retry 30 --retry-delay 1 --retry-connrefused -d "$1" "127.0.0.1:${ownPort}$2"; }
+${start}
+$inside iptables -t nat -A PREROUTING -p tcp --dport ${port} -j REDIRECT --to-ports ${ownPort}
 $inside iptables -A INPUT ! -i lo -p tcp --dport ${port} -j REJECT --reject-with tcp-reset`
+
+const startSlowDa = `cat > /opt/evha/slow-da.cjs
+systemd-run -q --unit=slow-da $inside /opt/evha/node /opt/evha/slow-da.cjs
+ask '{"hasWebSockets":true}' /slow/manner`
+
+const startNginx = `mkdir -p /var/lib/nginx /var/log/nginx && base64 -d | install /dev/stdin /opt/evha/nginx
+systemd-run -q --unit=da-nginx $inside /opt/evha/nginx -c /opt/evha/nginx.conf
+ask '{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}' /`
 
 const runningOn = (host: string): Omit<DaPlace, 'start' | 'ownNodes'> => ({
   open: (hosts) => openContainer(hosts, host, 'local-da', port),
   slowDown: async (hosts) => {
-    await did(hosts, host, putInFront, await slowDaProgram(port, slowPort))
+    await did(hosts, host, putInFront(slowPort, startSlowDa), await slowDaProgram(port, slowPort))
+  },
+  behindNginx: async (hosts) => {
+    const program = process.env['EVHA_NGINX_BIN']
+    if (!program) throw new Error("name Debian's nginx in EVHA_NGINX_BIN")
+    await did(hosts, host, 'cat > /opt/evha/nginx.conf', textOf('files/nginx.conf'))
+    await did(hosts, host, putInFront(nginxPort, startNginx), readFileSync(program, 'base64'))
   },
   slow: async (hosts) => {
     const { code } = await hosts.on(host, 'systemctl is-active slow-da')

@@ -42,7 +42,7 @@ export interface TransferCount {
   readonly longestGapSeconds: number
 }
 
-async function ask<T>(open: Open, method: string, ...params: unknown[]): Promise<T> {
+export async function ask<T>(open: Open, method: string, ...params: unknown[]): Promise<T> {
   const answer = await jsonRpc(open, target, { timeoutMs: callMaxMs }, method, params)
   if (answer.kind !== 'ok') throw new Error(`${method}: ${JSON.stringify(answer)}`)
   return answer.value as T
