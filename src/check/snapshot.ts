@@ -2,6 +2,7 @@
 
 import type { DaAnswers } from '../chain/da/answers.ts'
 import type { DaFollowing } from '../chain/da/polling.ts'
+import type { Limit } from '../chain/da/request-limit.ts'
 import type { Late } from '../chain/da/stalls.ts'
 import type { ConfigDamage } from '../cluster/member/own-config.ts'
 import type { Reason } from '../cluster/members.ts'
@@ -234,4 +235,6 @@ export interface LastCheck {
   readonly differences: readonly number[]
   readonly daHeight: number
   readonly contradicted: readonly number[]
+  /** The limits of POSTs to DA, by `limitKey`. */
+  readonly limits?: Readonly<Record<string, NonNullable<Limit>>> | undefined
 }

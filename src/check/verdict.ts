@@ -1,4 +1,5 @@
 import { blocks, everyNode, type Finding, notes, warns } from '../step/finding.ts'
+import { limitsAfter } from './kept-limits.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
 import { sameChain, sameOnDa } from './rules/chains.ts'
@@ -189,7 +190,7 @@ function causeAmong(findings: readonly Finding[]): Finding | null {
 
 /** The place from which the next check continues. Heights count as compared only when every node took part. */
 export function lastCheckAfter(
-  { chains, onDa }: Pick<Snapshot, 'chains' | 'onDa'>,
+  { chains, onDa, nodes = [] }: Pick<Snapshot, 'chains' | 'onDa'> & Partial<Pick<Snapshot, 'nodes'>>,
   heights: readonly (number | null)[],
   before: LastCheck | undefined,
 ): LastCheck {
@@ -204,6 +205,7 @@ export function lastCheckAfter(
       read === undefined
         ? (before?.contradicted ?? [])
         : [...read.earlier, ...read.contradicted].sort((a, b) => a - b).slice(0, contradictionsKept),
+    limits: limitsAfter(nodes, before),
   }
 }
 

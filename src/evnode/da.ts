@@ -3,10 +3,19 @@ import type { Secret } from '../base/secret.ts'
 import { wholeOf } from './block.ts'
 import { decodeHeaderBlob, type HeaderBlob } from './da-blob.ts'
 import { isObject } from './json.ts'
-import type { Open } from './rpc/exchange.ts'
-import { type JsonRpcOptions, jsonRpc, type UrlTarget, urlTarget } from './rpc/json-rpc.ts'
+import type { Exchanged, Open } from './rpc/exchange.ts'
+import {
+  type JsonRpcOptions,
+  jsonRpc,
+  requestText,
+  resultIn,
+  secured,
+  type UrlTarget,
+  urlTarget,
+  withoutLogin,
+} from './rpc/json-rpc.ts'
 import type { Answer } from './rpc/rpc.ts'
-import { endsSubscription } from './rpc/subscription.ts'
+import { answersOverWebSocket, endsSubscription } from './rpc/web-socket.ts'
 
 /** Questions to a data availability node. None of them publishes anything or costs funds. */
 export interface DaClient {
@@ -18,6 +27,10 @@ export interface DaClient {
   account(): Promise<Answer<string>>
   /** Submits no blobs; `ok` when the DA node accepts a submission with this token. */
   maySubmit(): Promise<Answer<true>>
+  /** Reads the head with a POST of that size. */
+  padded(bytes: number): Promise<Answer<number>>
+  /** Whether the same passes over a WebSocket; null when DA does not say. */
+  takesOverWebSocket(bytes: number): Promise<boolean | null>
   /** True for a local DA before v1.0.0, from which a follower reads nothing (node.md: DA-included height). */
   endsSubscriptions(): Promise<boolean | null>
   /** The funds of an account, in its smallest unit; '' is the DA node's own account. */
@@ -44,8 +57,14 @@ export interface DaOptions {
   readonly timeoutMs: number
   readonly authToken?: Secret
   readonly authorities?: JsonRpcOptions['authorities']
+  /** Another way to post a request behind so many spaces; null where it cannot. */
+  readonly postPadded?: ((request: string, spaces: number) => Promise<Exchanged | null>) | undefined
   readonly signal?: AbortSignal
 }
+
+/** The node submits up to 5 MiB of blobs at once, in base64 and each with its commitment. */
+export const requestBytesMax = 7 * 2 ** 20
+const headRequest = requestText('header.LocalHead', [])
 
 /** A dropped packet gets no answer, but even a slow DA node accepts a connection at once. */
 const usualConnectMs = 4_000
@@ -107,7 +126,7 @@ export function daTarget(address: string): UrlTarget {
   const target = urlTarget(address)
   if (target !== undefined) return target
   throw usage(
-    `da.address ${JSON.stringify(address)} is not an address`,
+    `da.address ${JSON.stringify(withoutLogin(address))} is not an address`,
     'write it as http://host:port, in the evnode.yaml of the sequencer',
   )
 }
@@ -116,8 +135,8 @@ export function daTarget(address: string): UrlTarget {
 export function daClient(open: Open, options: DaOptions): DaClient {
   const target = daTarget(options.address)
   const { timeoutMs, connectMs = usualConnectMs, authToken: bearer, authorities, signal } = options
-  const call = (method: string, params: readonly unknown[]) =>
-    jsonRpc(open, target, { timeoutMs, connectMs, bearer, authorities, signal }, method, params)
+  const call = (method: string, params: readonly unknown[], spaces = 0) =>
+    jsonRpc(open, target, { timeoutMs, connectMs, bearer, authorities, signal, spaces }, method, params)
   const heightBy = async (method: string) => {
     const answer = await call(method, [])
     return answer.kind === 'ok' ? headIn(answer.value) : answer
@@ -157,8 +176,19 @@ export function daClient(open: Open, options: DaOptions): DaClient {
         answer.kind === 'ok' || (answer.kind === 'refused' && answer.message.includes('no blobs provided'))
       return isAccepted ? { kind: 'ok', value: true } : answer
     },
+    padded: async (bytes) => {
+      const [method, spaces] = ['header.LocalHead', Math.max(0, bytes - headRequest.length)]
+      const posted = await options.postPadded?.(headRequest, spaces)
+      const answer = posted ? resultIn(posted, target, method) : await call(method, [], spaces)
+      return answer.kind === 'ok' ? headIn(answer.value) : answer
+    },
+    takesOverWebSocket: (bytes) =>
+      answersOverWebSocket(secured(open, target, authorities), target, headRequest.padStart(bytes), {
+        timeoutMs,
+        bearer,
+      }),
     endsSubscriptions: async () =>
-      !target.tls && endsSubscription(open, target, 'blob.Subscribe', [anyNamespace]),
+      !target.tls && endsSubscription(open, target, requestText('blob.Subscribe', [anyNamespace])),
     balance: async (account) => {
       const answer = await (account === ''
         ? call('state.Balance', [])

@@ -1,4 +1,5 @@
 import { certificatesOn } from '../chain/da/certificates.ts'
+import { postOnHost } from '../chain/da/post-on-host.ts'
 import { roleOn } from '../chain/role.ts'
 import { type DaClient, type DaOptions, daClient, daTarget } from '../evnode/da.ts'
 import { type NodeRpc, nodeRpc, type RpcOptions } from '../evnode/rpc/rpc.ts'
@@ -38,6 +39,7 @@ export const realWorld: World = {
   da: (through, options) => {
     const { host, port } = daTarget(options.address)
     const authorities = () => certificatesOn(through, realClock.now())
-    return daClient(() => through.remote.tunnel({ host, port }), { ...options, authorities })
+    const postPadded = postOnHost(through, options)
+    return daClient(() => through.remote.tunnel({ host, port }), { ...options, authorities, postPadded })
   },
 }

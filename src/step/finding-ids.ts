@@ -75,6 +75,7 @@ export const findingIds = [
   'da-on-member',
   'da-other-network',
   'da-read-only',
+  'da-request-limit',
   'da-shared',
   'da-signer-copied',
   'da-signer-unknown',

@@ -1,3 +1,5 @@
+import { withoutAddressKeys } from '../base/address-keys.ts'
+
 const hidden = '[redacted]'
 
 /**
@@ -19,7 +21,13 @@ const shapes: readonly (readonly [shape: RegExp, instead: string])[] = [
   ],
 ]
 
+/** A DA address in a flag, a setting or a line of the node, as the journal of an earlier release may have it. */
+const daAddress = /(?:da\.address|dial address|Post)[\s=:"'\\]+\S+/g
+
 /** The text without everything that looks like a secret. */
 export function withoutSecrets(text: string): string {
-  return shapes.reduce((left, [shape, instead]) => left.replace(shape, instead), text)
+  return shapes.reduce(
+    (left, [shape, instead]) => left.replace(shape, instead),
+    text.replace(daAddress, withoutAddressKeys),
+  )
 }

@@ -571,6 +571,7 @@ const within: Readonly<Record<string, string>> = {
   objectIn: 'readGenesis',
   objectOr: 'nodeRpc',
   followDropIn: 'fullNodeUnit',
+  requestText: 'daClient',
   rawPublicKey: 'verifySignature',
   readVarint: 'fieldsOf',
   readVersion: 'versionProblem',

@@ -5,7 +5,7 @@ import { WebSocketServer } from 'ws'
 import { Secret } from '../../src/base/secret.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { urlTarget } from '../../src/evnode/rpc/json-rpc.ts'
-import { endsSubscription } from '../../src/evnode/rpc/subscription.ts'
+import { endsSubscription } from '../../src/evnode/rpc/web-socket.ts'
 import { fixture } from './fixture.ts'
 import { closedPort, dial, http, player } from './player.ts'
 
@@ -131,5 +131,5 @@ test('a DA without WebSockets ends no subscription, because the node polls it', 
 
 test('a failed tunnel says nothing of a subscription', async () => {
   const target = urlTarget('http://127.0.0.1:1') ?? expect.fail()
-  expect(await endsSubscription(() => Promise.reject(new Error('no tunnel')), target, 'm', [])).toBeNull()
+  expect(await endsSubscription(() => Promise.reject(new Error('no tunnel')), target, '{}')).toBeNull()
 })

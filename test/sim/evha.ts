@@ -346,6 +346,11 @@ export class Evha implements Watcher {
         return {
           head: () => asked(() => sim.chain.da.length - 1),
           endsSubscriptions: async () => false,
+          padded: async (bytes) => {
+            sim.daPaddedBytes += bytes
+            return bytes > sim.daPostMax ? { kind: 'refused', status: 413, message: '' } : asked(() => 1)
+          },
+          takesOverWebSocket: async () => sim.daHasWebSockets,
           maySubmit: () => asked(() => true as const),
           tip: () => asked(() => ({ network: '', timeMs: null })),
           account: () => asked(() => 'celestia1sim'),

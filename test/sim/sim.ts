@@ -70,6 +70,11 @@ export class Sim {
   withoutSshClient = 0.1
   /** DA answers Basic auth with 401. */
   daRefusesLogin = false
+  /** A proxy before DA answers a larger POST with 413. */
+  daPostMax = Infinity
+  daHasWebSockets = true
+  /** What evha has sent in padded reads. */
+  daPaddedBytes = 0
   /** Hosts that the operator's workstation cannot reach. */
   unreached: ReadonlySet<SimHost> = new Set()
   /** Processes of the node without a unit. */

@@ -1,5 +1,5 @@
 import { duration } from '../../base/time-words.ts'
-import { addressFor, isPolled } from '../../evnode/config/da-polling.ts'
+import { addressFor, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
 import { daTarget, daTrips, isDenied, isReadOnly, isSyncing, isUntrusted, wordsOf } from '../../evnode/da.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
@@ -18,7 +18,8 @@ import {
   tokenFindings,
 } from './outlook.ts'
 import { daPlaceOf, isLocalDa, isOnHost, localDaInWords } from './places.ts'
-import { buildCannotPoll, loginRefused, takesLogin } from './polling.ts'
+import { buildCannotPoll, limitFindings, loginRefused, takesLogin } from './polling.ts'
+import { limitOf, pollsBehind } from './request-limit.ts'
 import { type DaContext, ownRoute } from './route.ts'
 
 /** The answers of one host's DA node, and what is wrong with them. */
@@ -291,11 +292,15 @@ export async function inspectRoutes(
       tried(failed, host, async () => {
         const route = { ...(await given(host)), ...(await ownRoute(context, host)) }
         if (route.daAddress === '') return null
-        const polls = isAble && (await takesLogin(context, host, route))
-        const daAddress = addressFor(route.daAddress, polls === true)
+        const takes = isAble && (await takesLogin(context, host, route))
+        const polled = { ...route, daAddress: polledAddress(route.daAddress) }
+        const limit = takes ? await limitOf(context, host, polled) : null
+        const polls = takes === true && pollsBehind(limit, route.daAddress, isPolled(route.daAddress))
+        const daAddress = addressFor(route.daAddress, polls)
         const access = await inspectAccess(context, host, { ...route, daAddress }, inRunbook)
-        const refused = isAble && polls === false ? [loginRefused(host.spec.name, route)] : []
-        return { ...access, findings: [...access.findings, ...refused] }
+        const refused = isAble && takes === false ? [loginRefused(host.spec.name, route)] : []
+        const limited = limitFindings(host.spec.name, daAddress, limit)
+        return { ...access, findings: [...access.findings, ...refused, ...limited] }
       }),
     ),
   )

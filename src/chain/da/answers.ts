@@ -7,6 +7,7 @@ import type { Answer } from '../../evnode/rpc/rpc.ts'
 import { whyNoLink } from '../../host/links.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
+import type { Limit } from './request-limit.ts'
 import { type DaContext, daBy } from './route.ts'
 
 /** A route, with the node's other settings where it has them already. */
@@ -36,6 +37,8 @@ export interface DaAnswers {
   readonly endsSubscriptions?: boolean | null
   /** Whether it answers a node that has a user name in its address. Asked only on a cluster. */
   readonly takesLogin?: boolean | null
+  /** The limit of its POSTs. Asked only on a cluster, and of a DA node that answers. */
+  readonly limit?: Limit
   /** By account; '' is the DA node's own. */
   readonly funds: readonly { readonly account: string; readonly balance: Answer<number> }[]
   /** null when the chain's pace is unknown, or another account pays. */

@@ -1,6 +1,8 @@
 // Whether a member can poll DA: its build must be able to, and its DA node must accept the requests.
+import { sizeInWords } from '../../base/byte-words.ts'
 import { type Command, reads, script } from '../../base/command.ts'
 import {
+  addressFor,
   fallsBack,
   isPolled,
   plainAddress,
@@ -10,6 +12,7 @@ import {
 } from '../../evnode/config/da-polling.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
+import { requestBytesMax } from '../../evnode/da.ts'
 import { unitForDaAddress } from '../../evnode/unit/da-address.ts'
 import { type Build, canPoll, pollsSince, upgradeCure } from '../../evnode/version.ts'
 import { type NodeFiles, withVariables } from '../../host/systemd/started-node.ts'
@@ -18,6 +21,7 @@ import { type Finding, warns } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { placeOf } from './outlook.ts'
+import { type Limit, limitOf, pollsBehind } from './request-limit.ts'
 import { type DaContext, daBy, ownRoute } from './route.ts'
 
 /** A DA node that is down must not hold up a restart for the node's whole minute. */
@@ -41,13 +45,21 @@ export async function takesLogin(context: DaContext, host: Host, route: DaRoute)
 }
 
 /** Whether a member with this build and route is to poll. While its DA node is silent, it goes on as `present` says. */
-export const shouldPoll = async (
+export async function shouldPoll(
   context: DaContext,
   host: Host,
   route: DaRoute,
   build: Build,
   present = isPolled(route.daAddress),
-): Promise<boolean> => canPoll(build) && ((await takesLogin(context, host, route)) ?? present)
+): Promise<boolean> {
+  const takes = canPoll(build) && (await takesLogin(context, host, route))
+  if (takes !== true) return takes ?? present
+  const limit = await limitOf(context, host, { ...route, daAddress: polledAddress(route.daAddress) })
+  const polls = pollsBehind(limit, route.daAddress, present)
+  for (const { what } of limitFindings(host.spec.name, addressFor(route.daAddress, polls), limit))
+    context.tell(`${host.spec.name}: ${what}`)
+  return polls
+}
 
 /** The route that a future member gets from the sequencer, from the runbook, and from its own environment files. */
 export async function inheritedRoute(
@@ -121,3 +133,28 @@ export const loginRefused = (name: string, route: Pick<DaRoute, 'daAddress'>): F
     'give the member a token of that DA node, with `da.tokenFile` in the runbook; or let that endpoint ignore Basic auth, or refuse WebSockets',
     `header.LocalHead, called from that host with and without ${pollUser} in the address`,
   )
+
+/** What a limit of POSTs means for a member with this address. `restart` is the command that changes the address now. */
+export function limitFindings(
+  name: string,
+  daAddress: string,
+  limit: Limit | undefined,
+  restart = 'evha restart RUNBOOK',
+): Finding[] {
+  if (!limit || limit === 'none') return []
+  const takes = `DA on ${placeOf({ daAddress })} ${limit.says}`
+  const raise = 'let the way to that DA node take requests of 16 MiB; in nginx: client_max_body_size 16m'
+  const seen = 'header.LocalHead, padded with spaces and called from that host'
+  if (limit.webSocket && !isPolled(daAddress))
+    return [subscribes(name, `${takes}; it submits over a WebSocket`, `${raise}. Then check again`, seen)]
+  return [
+    warns(
+      'da-request-limit',
+      name,
+      limit.webSocket ? `it submits by POST, and ${takes}` : `${takes}, and no WebSocket gets around that`,
+      `the node submits up to ${sizeInWords(requestBytesMax)} at once; one submission that does not pass stops finality`,
+      limit.webSocket ? `${restart}; the member then submits over a WebSocket` : raise,
+      seen,
+    ),
+  ]
+}

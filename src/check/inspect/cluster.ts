@@ -19,6 +19,7 @@ import type { ChainPace, ChainSnapshot, LastCheck, OnDa, Snapshot, Standing } fr
 import { compareChains, contradictedBy, readDaHeaders, type Store } from './chains.ts'
 import { clientFindings } from './clients.ts'
 import { inspectDaHeights, inspectDaStart } from './da.ts'
+import { withLimit } from './da-limits.ts'
 import { raftMembersOf } from './membership.ts'
 import { inspectSettings } from './settings.ts'
 import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
@@ -79,6 +80,9 @@ export async function inspectCluster(
         : [{ host, config, reachesDa: ifKnown(of(answers, host))?.head.kind === 'ok' }]
     }),
   )
+  const heightsOnDa = measure('the heights on DA cannot be read', async () =>
+    inspectDaHeights(context, await daMembers),
+  )
   const here = { ...context, nodes: reached }
   const [
     da,
@@ -96,7 +100,18 @@ export async function inspectCluster(
     users,
     updates,
   ] = await Promise.all([
-    asking,
+    Promise.all([asking, heightsOnDa]).then(([answers, heights]) =>
+      onReached((host) =>
+        withLimit(
+          context,
+          host,
+          of(settings, host),
+          of(answers, host),
+          heights,
+          'unknown' in last ? firstCheck : last,
+        ),
+      ),
+    ),
     daMembers.then((all) =>
       'unknown' in last
         ? { chains: last, onDa: last }
@@ -107,7 +122,7 @@ export async function inspectCluster(
             last,
           ),
     ),
-    measure('the heights on DA cannot be read', async () => inspectDaHeights(context, await daMembers)),
+    heightsOnDa,
     onReached((host) => measure('its DA start height cannot be read', () => inspectDaStart(context, host))),
     onReached((host) =>
       measure("its guard's access to DA cannot be tested", async () =>

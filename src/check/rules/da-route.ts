@@ -2,7 +2,8 @@
 import { byCommand, ownFindings } from '../../chain/da/access.ts'
 import type { DaAnswers } from '../../chain/da/answers.ts'
 import { daPlaceOf, isOnHost } from '../../chain/da/places.ts'
-import { type Finding, warns } from '../../step/finding.ts'
+import { limitFindings } from '../../chain/da/polling.ts'
+import { type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { MemberSettings, NodeSnapshot, Snapshot } from '../snapshot.ts'
@@ -21,7 +22,7 @@ export function accessFindings(node: NodeSnapshot, answers: DaAnswers, roster: R
   const command = hasQuorum ? restartOf(roster) : 'evha restart RUNBOOK'
   const change = byCommand(command)
   const lost = roster.seats.find(({ is, spec }) => is === 'hostLost' && isOnHost(daPlaceOf(answers), spec))
-  return ownFindings(answers, change).map((finding) => {
+  const own = ownFindings(answers, change).map((finding) => {
     if (finding.id !== 'da-unreachable') return finding
     if (differs(node) && hasQuorum)
       return { ...finding, cure: `the runbook names another way to DA: ${command}` }
@@ -29,7 +30,21 @@ export function accessFindings(node: NodeSnapshot, answers: DaAnswers, roster: R
     const cure = `that DA node is on ${lost.spec.name}: bring that host back; or use another DA node of the same network, and ${change(node.spec)}`
     return { ...finding, cure }
   })
+  const { spec, route, limit } = answers
+  if (limit === null) return [...own, unknownLimit(spec.name)]
+  const limited = limitFindings(spec.name, route.daAddress, limit, command)
+  return [...own, ...limited.filter(({ id }) => id === 'da-request-limit')]
 }
+
+const unknownLimit = (name: string): Finding =>
+  notes(
+    'not-checked',
+    name,
+    'not checked: whether its DA node takes large requests',
+    'one submission that does not pass stops finality',
+    'evha check RUNBOOK',
+    'DA limits the rate of requests, or did not answer again',
+  )
 
 export function otherDaFindings(
   { spec, otherDa = [] }: MemberSettings,

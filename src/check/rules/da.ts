@@ -72,7 +72,8 @@ const lateness = ({ height, waitedMs }: Late) => `block ${height + 1} was made $
 
 function blockerOf(node: NodeSnapshot, roster: Roster): Finding | undefined {
   const answers = ifKnown(node.da)
-  return answers === undefined ? undefined : submitBlockerIn(accessFindings(node, answers, roster))
+  const found = answers === undefined ? [] : accessFindings(node, answers, roster)
+  return submitBlockerIn(found) ?? found.find(({ id }) => id === 'da-request-limit')
 }
 
 /** The cure for a leader that cannot submit. Its guard hands over by itself, unless that would stop the chain. */

@@ -1,5 +1,6 @@
 import { duration } from '../../base/time-words.ts'
-import { buildCannotPoll, loginRefused, subscribes } from '../../chain/da/polling.ts'
+import type { DaAnswers } from '../../chain/da/answers.ts'
+import { buildCannotPoll, limitFindings, loginRefused, subscribes } from '../../chain/da/polling.ts'
 import type { RaftConfig } from '../../evnode/config/config.ts'
 import { isPolled, pollUser } from '../../evnode/config/da-polling.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
@@ -48,7 +49,7 @@ export const settingsRules: readonly Rule[] = [
     onceForAll(membersWithRaft(snapshot), (one) => {
       const node = snapshot.nodes.find(({ spec }) => spec.name === one.spec.name)
       // A DA node that cannot be asked has its own finding.
-      return notPolling(one, (node && ifKnown(node.da))?.takesLogin ?? null)
+      return notPolling(one, node && ifKnown(node.da))
     }),
   ),
   ofCluster("Raft's timeouts", 'onlyWarns', (snapshot) =>
@@ -128,7 +129,8 @@ function oldRelease({ spec, binary }: MemberSettings): Finding[] {
   ]
 }
 
-function notPolling(member: MemberSettings, takesLogin: boolean | null): Finding[] {
+function notPolling(member: MemberSettings, da: DaAnswers | undefined): Finding[] {
+  const { takesLogin = null, limit } = da ?? {}
   const { spec, config, binary, following, isDaAddressFixed } = member
   const found = (because: string, cure: string, seen: string) => [subscribes(spec.name, because, cure, seen)]
   const upgrade = `\`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`
@@ -143,7 +145,10 @@ function notPolling(member: MemberSettings, takesLogin: boolean | null): Finding
       : []
   // An endpoint that refuses WebSockets makes a node poll too.
   if (takesLogin === false) return following === 'polls' ? [] : [loginRefused(spec.name, config)]
-  if (takesLogin === null) return []
+  if (takesLogin === null || limit === null) return []
+  // No restart would make it poll.
+  if (limit !== undefined && limit !== 'none')
+    return limitFindings(spec.name, config.daAddress, limit).filter(({ id }) => id === 'da-subscribed')
   return found(
     'its DA address has no user name',
     isDaAddressFixed

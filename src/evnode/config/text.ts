@@ -1,4 +1,5 @@
 import { type Document, isMap, isScalar, isSeq, parseDocument, type YAMLMap } from 'yaml'
+import { withoutAddressKeys } from '../../base/address-keys.ts'
 import { type EvhaError, usage } from '../../base/errors.ts'
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
@@ -107,11 +108,7 @@ function alike(old: unknown, wanted: ConfigValue): ConfigValue | readonly string
 function shown(key: string, value: unknown): string {
   if (key === 'da.auth_token' && value !== undefined && value !== '') return '[redacted]'
   if (value === undefined) return '(absent)'
-  // A hosted DA node has its key in the path, or as a password.
-  if (key === 'da.address' && value !== '')
-    return String(value)
-      .replace(/(\/\/)(?!poll@)[^/?#]*@/, '$1[redacted]@')
-      .replace(/(\/\/[^/?#]*[/?]).+/, '$1[redacted]')
+  if (key === 'da.address' && value !== '') return withoutAddressKeys(String(value))
   return typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
 }
 

@@ -1,3 +1,4 @@
+import { withoutAddressKeys } from '../../base/address-keys.ts'
 import { objectOr } from '../json.ts'
 
 /** One line of a node's log in any format. */
@@ -34,10 +35,14 @@ const ansi = /\u001b\[[0-9;]*m/g
 /** A log that went through a browser or a chat has these. */
 const pastedSpaces = /[\u00a0\u2007\u202f]/g
 
-/** Reads one line: JSON, the coloured text format, or any other output of a process (node.md: Log lines). */
+/**
+ * Reads one line: JSON, the coloured text format, or any other output of a process (node.md: Log lines). The node logs its
+ * whole DA address.
+ */
 export function readLogLine(line: string): LogLine {
-  const bare = outOfDockerFile(line.replace(/^\uFEFF/, '').replace(pastedSpaces, ' '))
-    .replace(ansi, '')
+  const bare = withoutAddressKeys(
+    outOfDockerFile(line.replace(/^\uFEFF/, '').replace(pastedSpaces, ' ')).replace(ansi, ''),
+  )
     .trimEnd()
     .replace(composePrefix, '')
     .replace(shortPrefix, '')
@@ -88,7 +93,7 @@ function inJournalJson(json: Readonly<Record<string, unknown>>): LogLine {
   const { MESSAGE: message, __REALTIME_TIMESTAMP: stamp } = json
   const bytes = Array.isArray(message) ? message.filter((byte) => typeof byte === 'number') : []
   const text = typeof message === 'string' ? message : Buffer.from(bytes).toString()
-  const bare = text.replace(ansi, '').trimEnd()
+  const bare = withoutAddressKeys(text.replace(ansi, '')).trimEnd()
   const inner = bare.startsWith('{') ? objectOr(bare) : undefined
   const line = inner === undefined || '__REALTIME_TIMESTAMP' in inner ? inText(bare) : inJson(bare)
   const atMs = typeof stamp === 'string' ? Number(stamp) / 1000 : Number.NaN

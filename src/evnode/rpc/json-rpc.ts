@@ -2,9 +2,10 @@ import { isIP } from 'node:net'
 import { unescape as decoded } from 'node:querystring'
 import type { Duplex } from 'node:stream'
 import { connect, createSecureContext, type SecureContext } from 'node:tls'
+import { withoutAddressKeys } from '../../base/address-keys.ts'
 import { Secret } from '../../base/secret.ts'
 import { isObject, objectOr } from '../json.ts'
-import { exchange, type Open, withoutEmpty } from './exchange.ts'
+import { type Exchanged, exchange, type Open, withoutEmpty } from './exchange.ts'
 import type { Answer } from './rpc.ts'
 
 /** The target of a URL. */
@@ -37,12 +38,12 @@ export function urlTarget(address: string): UrlTarget | undefined {
 /** A URL without user, password and everything after its host, because hosted nodes have a key there. */
 export function withoutLogin(url: string): string {
   // Without a scheme it is host:port, but may still have a login or a path.
-  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(url)) return (url.split('/')[0] ?? '').replace(/^.*@/, '')
+  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(url)) return (url.split(/[/?]/)[0] ?? '').replace(/^.*@/, '')
   try {
     const { protocol, host } = new URL(url)
     return `${protocol}//${host}`
   } catch {
-    return url
+    return withoutAddressKeys(url)
   }
 }
 
@@ -54,6 +55,8 @@ export interface JsonRpcOptions {
   /** Sent as a bearer token in the header. */
   readonly bearer?: Secret | undefined
   readonly bytesMax?: number
+  /** So many spaces go before the question. */
+  readonly spaces?: number
   /** The authorities to trust in place of this workstation's, as PEM. */
   readonly authorities?: (() => Promise<string | undefined>) | undefined
   readonly signal?: AbortSignal | undefined
@@ -63,15 +66,11 @@ export interface JsonRpcOptions {
 export async function jsonRpc(
   open: Open,
   target: UrlTarget,
-  { bearer, authorities, ...limits }: JsonRpcOptions,
+  { bearer, authorities, spaces = 0, ...limits }: JsonRpcOptions,
   method: string,
   params: readonly unknown[],
 ): Promise<Answer<unknown>> {
-  const secured = async () => {
-    const ca = await authorities?.()
-    return overTls(await open(), target.host, ca)
-  }
-  const answer = await exchange(target.tls ? secured : open, {
+  const answer = await exchange(secured(open, target, authorities), {
     method: 'POST',
     path: target.path,
     host: `${target.host}:${target.port}`,
@@ -81,18 +80,36 @@ export async function jsonRpc(
       ...(target.login && { authorization: `Basic ${target.login.reveal().toString('base64')}` }),
       ...(bearer && { authorization: `Bearer ${bearer.reveal().toString()}` }),
     },
-    body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+    body: `${' '.repeat(spaces)}${requestText(method, params)}`,
     ...limits,
   })
+  return resultIn(answer, target, method)
+}
+
+export const requestText = (method: string, params: readonly unknown[]): string =>
+  JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
+
+export function resultIn(answer: Exchanged, { path, login }: UrlTarget, method: string): Answer<unknown> {
   if (answer.kind !== 'answer') return withoutEmpty(answer)
   const parsed = objectOr(answer.body)
   const error = parsed?.['error']
-  if (isObject(error)) return { kind: 'refused', status: answer.status, message: String(error['message']) }
-  if (answer.status !== 200)
-    return { kind: 'refused', status: answer.status, message: answer.body.slice(0, 200) }
+  // A refusal may repeat a key of the address.
+  const keys = `${path} ${decoded(path)} ${login?.reveal() ?? ''}`.match(/[^\s/?&=:]{6,}/g) ?? []
+  const said = (text: string) => keys.reduce((left, key) => left.replaceAll(key, '[redacted]'), text)
+  const { status, body } = answer
+  if (isObject(error)) return { kind: 'refused', status, message: said(String(error['message'])) }
+  if (status !== 200) return { kind: 'refused', status, message: said(body).slice(0, 200) }
   if (parsed === undefined) return { kind: 'garbled', why: `${method} was not answered in JSON` }
   return { kind: 'ok', value: parsed['result'] ?? null }
 }
+
+/** Opens the stream with TLS where the target has it. */
+export const secured =
+  (open: Open, { tls, host }: UrlTarget, authorities: JsonRpcOptions['authorities']): Open =>
+  async () => {
+    const ca = tls ? await authorities?.() : undefined
+    return tls ? overTls(await open(), host, ca) : open()
+  }
 
 /** Parsing a host's hundreds of certificates takes longer than a question. */
 const contexts = new Map<string | undefined, SecureContext>()
@@ -103,7 +120,7 @@ async function overTls(socket: Duplex, host: string, ca: string | undefined): Pr
   if (contexts.size >= contextsMax) contexts.clear()
   contexts.set(ca, secureContext)
   // The certificate is checked for an IP address as such; only a name is sent along.
-  const secured = connect({ socket, host, secureContext, ...(isIP(host) === 0 ? { servername: host } : {}) })
-  secured.on('close', () => socket.destroy())
-  return secured
+  const stream = connect({ socket, host, secureContext, ...(isIP(host) === 0 ? { servername: host } : {}) })
+  stream.on('close', () => socket.destroy())
+  return stream
 }

@@ -1,3 +1,5 @@
+import { withoutAddressKeys } from '../../base/address-keys.ts'
+import { polledAddress } from '../config/da-polling.ts'
 import { withoutDaStart } from './da-start.ts'
 import { replaceFlag } from './edit-flags.ts'
 import { execQuote } from './exec-start.ts'
@@ -18,5 +20,11 @@ export function unitForDaAddress(unit: Unit, text: string, address: string): str
     /^ExecStart=(?:.*\\\n)*.+$/m,
     (line) => `${line} ${execQuote(`--evnode.da.address=${address}`)}`,
   )
-  return [removed, repeated].find((edited) => (flagIn(edited) ?? address) === address) ?? null
+  // A flag shows in the list of processes, so it gets no key that it does not have already.
+  const hasNewKey =
+    withoutAddressKeys(address) !== address && polledAddress(String(flagIn(text))) !== polledAddress(address)
+  return (
+    [removed, ...(hasNewKey ? [] : [repeated])].find((edited) => (flagIn(edited) ?? address) === address) ??
+    null
+  )
 }

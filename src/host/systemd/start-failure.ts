@@ -1,3 +1,4 @@
+import { withoutAddressKeys } from '../../base/address-keys.ts'
 import { reads, sh } from '../../base/command.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
@@ -44,7 +45,7 @@ export async function whyNotStarted(
 }
 
 export function readStartFailure(unit: string, said: string, inspected: string): StartFailure {
-  const [shown = '', needed = '', log = ''] = parts(inspected)
+  const [shown = '', needed = '', log = ''] = parts(withoutAddressKeys(inspected))
   const lines = log.split('\n').filter(Boolean)
   if (/^A dependency job/.test(said)) {
     const down = needed.trim().split('\n')

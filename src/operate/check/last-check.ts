@@ -2,15 +2,22 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import * as z from 'zod'
 import type { LastCheck } from '../../check/snapshot.ts'
+import { requestBytesMax } from '../../evnode/da.ts'
 import { objectOr } from '../../evnode/json.ts'
 import { replaceFile } from '../../journal/write-file.ts'
 
 const height = z.int().min(0)
+const limit = z.object({
+  bytes: z.int().min(0).max(requestBytesMax),
+  says: z.string(),
+  webSocket: z.boolean().nullable(),
+})
 const schema = z.object({
   height,
   differences: z.array(height).max(256),
   daHeight: height,
   contradicted: z.array(height).max(256),
+  limits: z.record(z.string(), z.literal('none').or(limit)).optional(),
 })
 
 const pathOf = (stateDir: string, chain: string) =>

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { withoutAddressKeys } from '../../base/address-keys.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { type Command, changes, script } from '../../base/command.ts'
 import { blocked, usage } from '../../base/errors.ts'
@@ -178,7 +179,7 @@ async function seeBlocks(context: StepContext, wanted: number, { blockTimeMs }: 
   })
   if (height !== null) return
   throw blocked(
-    `${source.spec.name}: the throwaway chain did not make ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s; its log ends: ${await runOk(context, source, lastLogOf(source.spec.unit, 5))}`,
+    `${source.spec.name}: the throwaway chain did not make ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s; its log ends: ${withoutAddressKeys(await runOk(context, source, lastLogOf(source.spec.unit, 5)))}`,
     `on ${source.spec.name}: journalctl -u ${source.spec.unit}; then evha rehearse ${runbook.path} --clean`,
   )
 }

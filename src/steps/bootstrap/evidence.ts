@@ -1,5 +1,6 @@
 import { kmsInWords } from '../../cluster/member/trial/signing.ts'
 import { stampOf } from '../../cluster/member/trial/smoke.ts'
+import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { digests } from '../../host/files/files.ts'
 import { readStamp } from '../../host/files/stamp.ts'
 import { raftMembers } from '../../host/members.ts'
@@ -34,7 +35,7 @@ export const collectBootstrapEvidence: Step<'weighBootstrap', BootstrapFacts> = 
           'key',
           `${kmsInWords(context) ?? `made on ${source.spec.name}, the same on all nodes`}; proposer ${proposerAddress}`,
         ],
-        ['DA', `${fact(context, 'check').daAddress || address}, namespace ${namespace}`],
+        ['DA', `${fact(context, 'check').daAddress || withoutLogin(address)}, namespace ${namespace}`],
         ...(execution === undefined
           ? []
           : [

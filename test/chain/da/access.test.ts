@@ -13,6 +13,8 @@ const ok = <T>(value: T) => Promise.resolve({ kind: 'ok' as const, value })
 const healthy: DaClient = {
   head: () => ok(7),
   endsSubscriptions: async () => false,
+  padded: () => ok(7),
+  takesOverWebSocket: async () => true,
   maySubmit: () => ok(true),
   tip: () => ok({ network: '', timeMs: null }),
   account: () => ok('celestia1a'),

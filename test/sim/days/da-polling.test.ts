@@ -1,6 +1,7 @@
 // Every member polls DA, wherever its address came from, unless that would cut it off from DA.
 import { expect } from 'vitest'
 import { readConfig } from '../../../src/evnode/config/config.ts'
+import { requestBytesMax } from '../../../src/evnode/da.ts'
 import { confirm, type Day, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
 
@@ -155,4 +156,70 @@ day('a process that subscribes in spite of its address is named', async (today) 
   expect(await subscribing(today)).toMatchObject([
     { host: 'node-3', what: expect.stringContaining('has subscribed in spite of') },
   ])
+})
+
+const behindNginx = (today: Day) => {
+  today.sim.daPostMax = 2 ** 20
+}
+const limit = 'takes a POST of 1.0 MiB, but none of 1.1 MiB'
+const aboutLimit = async (today: Day) =>
+  (await today.check(0)).findings.filter(({ id }) => ['da-subscribed', 'da-request-limit'].includes(id))
+const keptWebSocket = { id: 'da-subscribed', what: expect.stringContaining(limit) }
+
+day('behind a limit of POSTs the members keep their WebSocket, until the limit is raised', async (today) => {
+  behindNginx(today)
+  expect(await aboutLimit(today)).toMatchObject([keptWebSocket, keptWebSocket, keptWebSocket])
+  await today.migrated()
+  await today.ends(0, restart)
+  await today.does('node-3', `systemctl stop ${unit}; rm ${config}`)
+  await today.ends(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+  expect(addresses(today)).toEqual([plain, plain, plain])
+  expect(await aboutLimit(today)).toMatchObject([{ ...keptWebSocket, host: 'every node' }])
+  today.sim.daPostMax = Infinity
+  expect(await aboutLimit(today)).toMatchObject([{ cure: expect.stringMatching(/^evha restart /) }])
+  await today.ends(0, restart)
+  expect(addresses(today)).toEqual([polled, polled, polled])
+})
+
+day('the members of a new chain do not poll behind a limit', { isBare: true }, async (today) => {
+  behindNginx(today)
+  await today.ends(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
+  expect(addresses(today)).toEqual([plain, plain, plain])
+})
+
+day('a cluster that polls behind a limit is found, and the printed restart cures it', async (today) => {
+  await today.migrated()
+  behindNginx(today)
+  const found = {
+    id: 'da-request-limit',
+    what: expect.stringContaining(limit),
+    cure: expect.stringMatching(/^evha restart /),
+  }
+  expect(await aboutLimit(today)).toMatchObject([found, found, found])
+  expect(await today.run(0, restart)).toMatchObject({ cure: { state: 'cured' } })
+  expect(addresses(today)).toEqual([plain, plain, plain])
+  expect(await aboutLimit(today)).toMatchObject([keptWebSocket])
+})
+
+day('without a WebSocket no address changes, and the limit must be raised', async (today) => {
+  await today.migrated()
+  await edit(today, 'node-2', config, polled, plain)
+  behindNginx(today)
+  today.sim.daHasWebSockets = false
+  const found = { id: 'da-request-limit', cure: expect.stringContaining('client_max_body_size') }
+  expect(await aboutLimit(today)).toMatchObject([found, found, found])
+  await today.ends(0, restart)
+  expect(addresses(today)).toEqual([polled, plain, polled])
+})
+
+day('check sends its padded read once for each address', async (today) => {
+  await today.migrated()
+  const sentByCheck = async () => {
+    today.sim.daPaddedBytes = 0
+    await today.check(0)
+    return today.sim.daPaddedBytes / requestBytesMax
+  }
+  expect([await sentByCheck(), await sentByCheck()]).toEqual([3, 0])
+  await edit(today, 'node-2', config, polled, 'http://poll@10.0.0.9:7980')
+  expect([await sentByCheck(), await sentByCheck()]).toEqual([1, 0])
 })
