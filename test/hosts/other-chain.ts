@@ -7,7 +7,8 @@ import { daTarget } from '../../src/evnode/da.ts'
 import { encodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import type { Open } from '../../src/evnode/rpc/exchange.ts'
 import { jsonRpc } from '../../src/evnode/rpc/json-rpc.ts'
-import { type Sources, until } from '../site/site.ts'
+import { namespacesOf } from '../site/blocks.ts'
+import type { Sources } from '../site/site.ts'
 
 const privateKey = privateKeyOf(randomBytes(32))
 const key: SigningKey = {
@@ -47,10 +48,4 @@ export const otherChainOn =
   }
 
 /** The same on the DA and in the namespaces of a running chain. */
-export async function otherChainBeside({ names, rpcOf, openDa }: Sources) {
-  const namespaces = await until('the namespaces', async () => {
-    const answers = await Promise.all(names.map((host) => rpcOf(host).namespace()))
-    return answers.find((answer) => answer.kind === 'ok')?.value
-  })
-  return otherChainOn(openDa, namespaces)
-}
+export const otherChainBeside = async (site: Sources) => otherChainOn(site.openDa, await namespacesOf(site))

@@ -55,6 +55,13 @@ export const leaderOf = (site: Sources): Promise<string> =>
     return site.names.find((_, k) => roles[k]?.kind === 'ok' && roles[k].value.isLeader)
   })
 
+/** In hex. */
+export const namespacesOf = (site: Sources) =>
+  until('the namespaces', async () => {
+    const answers = await Promise.all(site.names.map((host) => site.rpcOf(host).namespace()))
+    return answers.find((answer) => answer.kind === 'ok')?.value
+  })
+
 export async function followerOf(site: Sources): Promise<string> {
   return (await leaderOf(site)) === 'node-3' ? 'node-2' : 'node-3'
 }

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { lastEntries, type ReadRanges } from '../../../src/evnode/store/bolt.ts'
 import type { Hosts } from '../../hosts/hosts.ts'
 import type { SlowDa } from '../../hosts/slow-da.ts'
-import { heightOf, includedOf } from '../../site/blocks.ts'
+import { heightOf, includedOf, namespacesOf } from '../../site/blocks.ts'
 import { DaRecord } from '../../site/da-record.ts'
 import { did, until } from '../../site/site.ts'
 import { witnessToken } from '../../site/witness.ts'
@@ -119,10 +119,8 @@ const changesSince = (first: Sample, { members }: Sample): string[] =>
 
 /** A leader submits each header and each block's data once. A guard's submission is a further copy. */
 async function copiesOnDa(hosts: Hosts) {
-  const namespaces = await until('the namespaces', async () => {
-    const answer = await hosts.rpcOf('node-1').namespace()
-    return answer.kind === 'ok' ? [answer.value.header, answer.value.data] : undefined
-  })
+  const { header, data } = await namespacesOf(hosts)
+  const namespaces = [header, data]
   if (new Set(namespaces).size !== 2) throw new Error('the chain has only one namespace')
   const record = new DaRecord(hosts.openDa, witnessToken)
   const seen = new Set<string>()

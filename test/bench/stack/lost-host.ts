@@ -4,61 +4,16 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CheckReport } from '../../../src/run/api.ts'
 import { writes } from '../../fixes.ts'
-import { connectOn } from '../../hosts/connect.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
-import { chainOf, headOf, includedOf, leaderOf, makesBlocks } from '../../site/blocks.ts'
+import { chainOf, headOf, leaderOf, makesBlocks } from '../../site/blocks.ts'
 import { did, until } from '../../site/site.ts'
 import { daNodeOn, startDaNode } from './da.ts'
-import { Miss, newHost, type Outcome, proxyHost, type Scene, spareHost, tell, types } from './scene.ts'
-import { finalizedAt } from './wallets.ts'
+import { Finality } from './finality.ts'
+import { Miss, newHost, type Outcome, type Scene, spareHost, tell, types } from './scene.ts'
 
 const [blocksWithinMs, finalWithinMs] = [15_000, 180_000]
 /** Finality that has stood for so long has stopped. */
 const stoppedAfterMs = 60_000
-
-/** Asks the wallets' address for `finalized` each second, and then the members that run for their included heights. */
-class Finality {
-  finalized = 0
-  answers = 0
-  readonly above: string[] = []
-  readonly off = new Set<string>()
-  #included = 0
-  #isOver = false
-  readonly #watching: Promise<void>
-
-  constructor(hosts: Hosts) {
-    this.#watching = this.#watch(hosts)
-  }
-
-  async #watch(hosts: Hosts): Promise<void> {
-    const proxy = connectOn(hosts.dir, proxyHost, addressOf(proxyHost), 8545)
-    for (; !this.#isOver; await sleep(1_000)) {
-      const finalized = await finalizedAt(proxy).catch(() => undefined)
-      const running = hosts.names.filter((host) => !this.off.has(host))
-      const heights = await Promise.all(running.map((host) => includedOf(hosts, host).catch(() => undefined)))
-      this.#included = Math.max(this.#included, ...heights.map((height) => height ?? 0))
-      if (finalized === undefined) continue
-      this.finalized = finalized
-      this.answers += 1
-      // A member that does not answer now may be the one that the proxy has asked.
-      if (finalized > this.#included && !heights.includes(undefined))
-        this.above.push(`finalized was ${finalized}, and the highest included height ${this.#included}`)
-    }
-  }
-
-  /** The ms until `finalized` has passed this block; null when it has not in that time. */
-  async passes(height: number, sinceMs: number, withinMs: number): Promise<number | null> {
-    for (; Date.now() < sinceMs + withinMs; await sleep(500))
-      if (this.finalized > height) return Date.now() - sinceMs
-    return null
-  }
-
-  async end(): Promise<string[]> {
-    this.#isOver = true
-    await this.#watching
-    return this.answers === 0 ? ['the proxy never named a finalized block'] : this.above.slice(0, 3)
-  }
-}
 
 async function check(hosts: Hosts): Promise<CheckReport> {
   const { stdout, stderr } = await hosts.start('check', hosts.runbook, '--json').ended
@@ -77,7 +32,7 @@ const isHealthy = (hosts: Hosts) =>
   )
 
 /** Cuts the power of the host as the leader. Returns the longest time between two blocks, and the first new block. */
-async function loseLeader(hosts: Hosts, host: string, finality: Finality) {
+async function loseLeader(hosts: Hosts, host: string) {
   if ((await leaderOf(hosts)) !== host) await types(hosts, [0], `restart RUNBOOK --leader ${host}`, 'restart')
   await sleep(15_000)
   // A usual kernel writes dirty pages within 30 s; that of the test machine may keep them for minutes.
@@ -87,7 +42,6 @@ async function loseLeader(hosts: Hosts, host: string, finality: Finality) {
   const others = hosts.names.filter((name) => name !== host)
   const [before, lostMs] = [await headOf(hosts, others), Date.now()]
   await hosts.fault('kill', host)
-  finality.off.add(host)
   await makesBlocks(hosts, ...others)
   const { timesMs, head } = await until('the blocks', () => chainOf(hosts, others[0] ?? '', before))
   const gapMs = Math.max(...timesMs.map((ms, k) => ms - (timesMs[k - 1] ?? ms)))
@@ -102,7 +56,7 @@ export async function loseEachHost({ hosts }: Scene): Promise<Outcome> {
   const finality = new Finality(hosts)
   const misses: string[] = []
   for (const host of hosts.names) {
-    const { lostMs, gapMs, head } = await loseLeader(hosts, host, finality)
+    const { lostMs, gapMs, head } = await loseLeader(hosts, host)
     const finalMs = await finality.passes(head, lostMs, finalWithinMs)
     tell('lost', { host, gapMs, finalMs })
     misses.push(
@@ -110,7 +64,6 @@ export async function loseEachHost({ hosts }: Scene): Promise<Outcome> {
       ...(finalMs === null ? [`no block became final without ${host}`] : []),
     )
     await hosts.fault('boot', host)
-    finality.off.delete(host)
     await isHealthy(hosts)
   }
   return { finalizedAnswers: finality.answers, misses: [...misses, ...(await finality.end())] }
@@ -137,7 +90,7 @@ export async function loseOnlyDaNode({ hosts }: Scene): Promise<Outcome> {
   await paste(hosts, await check(hosts), 'da-differs', 'restart')
   const predicted = (await check(hosts)).facts.find(([, line]) => line.startsWith('node-1  '))?.[1]
   const finality = new Finality(hosts)
-  const { lostMs, gapMs, head } = await loseLeader(hosts, 'node-1', finality)
+  const { lostMs, gapMs, head } = await loseLeader(hosts, 'node-1')
   const answersBefore = finality.answers
   const goesOn = (await finality.passes(head, lostMs, gapMs + stoppedAfterMs)) !== null
   const seen = `node-1 continue ${goesOn ? 'continues' : 'STOPS'} ${finality.answers > answersBefore ? 'works' : 'FAILS'}`
