@@ -17,8 +17,8 @@ if systemctl --quiet is-active ev-node-names.service && [ -n "$(docker ps --quie
   echo 'unit ev-node-names.service'
 fi
 systemctl list-units --plain --no-legend --state=active,activating 'evha-*' | while read -r unit _; do
-  # A guard belongs to its member.
-  case $unit in evha-guard-*) if [ -e "/etc/systemd/system/${unit#evha-guard-}.d/94-evha-guard.conf" ]; then continue; fi ;; esac
+  # A guard and the unit of its planned stop belong to their member.
+  case $unit in evha-guard-* | evha-stop-*) if [ -e "/etc/systemd/system/${unit#evha-*-}.d/94-evha-guard.conf" ]; then continue; fi ;; esac
   echo "unit $unit"
 done
 systemctl list-units --plain --no-legend --state=active,activating 'ev-node-reach-*.socket' 'ev-node-client.service' 'ev-node-names.service' |

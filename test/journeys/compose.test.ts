@@ -18,7 +18,8 @@ import {
 } from '../hosts/compose-stack.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
-import { makesBlocks } from '../site/blocks.ts'
+import { unnoticed, withRoute } from '../hosts/users.ts'
+import { leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { ends, goesAlone, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
@@ -42,7 +43,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
     await withRegistry(hosts)
     await inProject(
       hosts,
-      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#' docker-compose.yml && docker compose up -d
+      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#; s#command: start#& --kv-endpoint 0.0.0.0:9090#' docker-compose.yml && docker compose up -d
       until docker logs ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
     )
     const key = await inProject(hosts, `docker exec ${stack.container} cat /root/.testapp/config/signer.json`)
@@ -98,6 +99,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
   stage('evha is killed in the window: the old container makes blocks again', async (hosts) => {
     if (setUp === 'compose-v1') await onAll(hosts, 'rm /usr/local/lib/docker/cli-plugins/docker-compose')
     await writes({ 'window.budgetSeconds': 120 })(hosts, '')
+    await withRoute(hosts)
     await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
     await makesBlocks(hosts, 'node-1')
     expect(await containersOn(hosts, 'node-1')).toContain(stack.container)
@@ -114,6 +116,22 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
       await inProject(hosts, `! ${compose} up -d --no-deps ${stack.service}`)
     },
   )
+
+  stage("Docker is stopped and started on the leader's host, and no user notices", async (hosts) => {
+    // DA runs in the Docker of node-1, and would forget its blobs.
+    while ((await leaderOf(hosts)) === 'node-1') {
+      await did(hosts, 'node-1', 'systemctl restart ev-node')
+      await makesBlocks(hosts)
+    }
+    const leader = await leaderOf(hosts)
+    await unnoticed(hosts, async () => {
+      // A member that starts again by itself would start Docker too.
+      await did(hosts, leader, 'systemctl stop docker && sleep 3 && ! systemctl is-active docker ev-node')
+      await did(hosts, leader, "journalctl -t evha-guard | grep -q 'planned hand-over'")
+      await did(hosts, leader, 'systemctl start docker')
+      await makesBlocks(hosts)
+    })
+  })
 
   stage('restart gives each member a new image from a registry', async (hosts) => {
     await release(hosts, 2)

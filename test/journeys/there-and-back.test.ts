@@ -30,6 +30,23 @@ const unit = '/etc/systemd/system/ev-node.service'
 const intake = `${addressOf('node-1')}:9090`
 const decisionOn = (hosts: Hosts) => hosts.file('node-1', '/var/lib/evha/decision')
 
+/** A unit in the shape of wg-quick's, until the next boot. Its stop cuts the way to these hosts for longer than a leader can bear. */
+function withTunnel(hosts: readonly string[]): string {
+  const routes = (verb: string) =>
+    hosts.map((host) => `ip route ${verb} blackhole ${addressOf(host)}`).join('; ')
+  return `cat > /run/systemd/system/tunnel.service <<'UNIT'
+[Unit]
+After=network-online.target
+[Service]
+RemainAfterExit=yes
+ExecStart=/bin/true
+ExecStop=/bin/sh -c '${routes('add')}; sleep 4; ${routes('del')}'
+[Install]
+WantedBy=multi-user.target
+UNIT
+systemctl enable --runtime --now tunnel`
+}
+
 /** Resumes the run, and pulls the source's cable when this step begins. evha is stopped until the cable is out. */
 async function cutAt(hosts: Hosts, step: StepName): Promise<Started> {
   const started = await resumedUntil(hosts, step)
@@ -212,9 +229,10 @@ journey(
       await submitsHead(hosts, 'node-1')
     })
 
-    stage("the leader's host is rebooted without evha, and no user notices", async (hosts) => {
+    stage("the leader's host is rebooted without evha, with a tunnel, and no user notices", async (hosts) => {
       const leader = await leaderOf(hosts)
       const before = await invocationOn(hosts, leader, 'systemd-journald')
+      await did(hosts, leader, withTunnel(hosts.names.filter((host) => host !== leader)))
       await unnoticed(hosts, async () => {
         await sleep(3_000)
         // The reboot may end the connection before the command has answered. The new boot shows that it worked.

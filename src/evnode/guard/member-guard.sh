@@ -5,6 +5,7 @@
 #   before   runs before each start of the member
 #   watch    runs beside the member's process, in a unit of its own
 #   stop     runs before each stop of the member's unit
+#   stop_first  runs before a shutdown or a stop of Docker, in the unit that order_stop makes
 #   after    runs when that unit has ended
 set -u
 verb=$1
@@ -23,7 +24,7 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 recovery=93-evha-recover.conf
 hold=all abstains=1 isUnfit=1 hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 peers=()
 
-[[ $verb != try_da && $verb != stop ]] || { "$verb"; exit; }
+[[ $verb != try_da && $verb != *stop* ]] || { "$verb"; exit; }
 # `before` has just done more than that.
 [[ $verb != try || ! -e $volatile/held || -e $volatile/status ]] || exit 0
 choose_backend
@@ -33,6 +34,7 @@ if [ "$verb" = try ]; then
   try_filter
 elif [ "$verb" = after ] && [ ! -e "$dropIn" ]; then
   remove_filter
+  forget_stop_order
   rm -f "$volatile"/{allowed,held,status}
   exit 0
 # A recovery runs this unit as a full node, which signs nothing, and whose store must stay as it is.
@@ -43,5 +45,6 @@ elif [ ! -e "$singlePermit" ]; then
   mkdir -p "$kept" "$volatile"
   # Bash before 5.1 writes a file for each here-string, and the disk may hang.
   TMPDIR=$volatile
+  [ "$verb" != watch ] || (order_stop &)
   "$verb"
 fi
