@@ -1,28 +1,34 @@
 // Where a member's execution client answers wallets.
 
 import { reads, script } from '../base/command.ts'
+import { hostPort } from '../base/host-port.ts'
+import { isLoopback } from '../evnode/config/listeners.ts'
 import { executionClientOf, usualClient } from '../evnode/execution.ts'
+import { exchange } from '../evnode/rpc/exchange.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
 import { nodeCommand } from '../evnode/unit/unit.ts'
 import {
   type ClientProcess,
   clientProcess,
+  containerAround,
   findClients,
   limitFlags,
   publishedPort,
 } from '../host/client/process.ts'
+import { linkTimeoutMs } from '../host/links.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
 import type { HostPort } from '../runbook/words.ts'
-import { blocks, type Finding, warns } from '../step/finding.ts'
+import { blocks, type Finding, notes, warns } from '../step/finding.ts'
 import { orNull, runOk, stuck } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
+import type { Listener } from './route-units.ts'
 import { type OpenPort, readSockets } from './talkers/ports.ts'
 import { callsAtOneClient, reservedCalls } from './wallets/limits.ts'
 
 interface ClientListeners {
   readonly eth: HostPort
-  /** null without a WebSocket that its host reaches. */
-  readonly socket: HostPort | null
+  /** null without a WebSocket that wallets may use. */
+  readonly socket: Listener | null
   readonly process: ClientProcess | null
 }
 
@@ -52,13 +58,13 @@ export async function clientListeners(context: NodesContext, host: Host): Promis
   }
 }
 
-function socketOf(process: ClientProcess, eth: HostPort): HostPort {
+export function socketOf(process: ClientProcess, eth: HostPort): Listener {
   const [port, host = '127.0.0.1'] = [portOf(process, '--ws.port'), process.flags.get('--ws.addr')]
   if (port === portOf(process, '--http.port')) return eth
-  return {
-    host: ['0.0.0.0', '::'].includes(host) ? eth.host : host,
-    port: publishedPort(process.flags, port),
-  }
+  const isEverywhere = ['0.0.0.0', '::'].includes(host)
+  const container = containerAround(process.flags, port, isLoopback(host))
+  if (container !== undefined) return { host: isEverywhere ? '127.0.0.1' : host, port, container }
+  return { host: isEverywhere ? eth.host : host, port: publishedPort(process.flags, port) }
 }
 
 /** The client's JSON-RPC and WebSocket, with who is connected. */
@@ -124,9 +130,29 @@ export function walletFindings(host: string, process: ClientProcess, proxies: nu
   return found
 }
 
-export async function clientFindings(context: NodesContext, host: Host): Promise<Finding[]> {
+/** `forwarder` is where the proxies send this host's WebSockets; undefined while that is not installed. */
+export async function clientFindings(
+  context: NodesContext,
+  host: Host,
+  forwarder: HostPort | undefined,
+): Promise<Finding[]> {
   const { route } = context.runbook.traffic
   if (route?.forWallets !== true) return []
-  const { process } = await clientListeners(context, host)
-  return process === null ? [] : walletFindings(host.spec.name, process, route.proxies.length)
+  const { name } = host.spec
+  const { process, socket } = await clientListeners(context, host)
+  if (process === null) return []
+  const found = walletFindings(name, process, route.proxies.length)
+  const why = 'the proxy refuses a WebSocket with status 503 while no follower takes it'
+  if (!process.flags.has('--ws')) {
+    const what = 'WebSockets at the proxy do not work, because its execution client offers none'
+    const cure = 'if wallets need them: evha restart RUNBOOK --client-flag ws'
+    return [...found, notes('traffic-port-closed', name, what, why, cure, 'its process has no --ws')]
+  }
+  if (socket === null || forwarder === undefined) return found
+  const ask = { method: 'GET', path: '/', timeoutMs: linkTimeoutMs, signal: context.signal } as const
+  const { kind } = await exchange(() => host.remote.tunnel(forwarder), ask)
+  if (kind === 'answer') return found
+  const what = `its forwarder for WebSockets gets no answer from the execution client on ${hostPort(socket.host, socket.port)}`
+  const cure = `read why on ${name}: journalctl -u 'evha-forward-*'. To restart the clients: evha restart RUNBOOK --client-flag ws`
+  return [...found, warns('traffic-port-closed', name, what, why, cure, `a request through it: ${kind}`)]
 }

@@ -32,10 +32,11 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
     ...context.nodes.map(async (node) => {
       // A node that does not answer has a finding already.
       const drifts = await tried([], node, () => forwarderDrift(context, scene, node))
-      return (drifts ?? []).map((one) => driftFinding(one, isDue))
+      const forwarder = drifts?.length === 0 ? targetOf(scene, node.spec).socket : undefined
+      const ofClient = await tried([], node, () => clientFindings(context, node, forwarder))
+      return [...(drifts ?? []).map((one) => driftFinding(one, isDue)), ...(ofClient ?? [])]
     }),
     ...context.nodes.map((node) => tried([], node, () => selinuxFindings(context, scene, node))),
-    ...context.nodes.map((node) => tried([], node, () => clientFindings(context, node))),
     ...proxiesOf(context).map((proxy) =>
       tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
     ),

@@ -3,6 +3,7 @@ import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { hostPort } from '../base/host-port.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
+import { execQuote } from '../evnode/unit/exec-start.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Route } from '../runbook/traffic.ts'
@@ -18,6 +19,9 @@ export interface RouteUnit {
   readonly what: string
   readonly files: readonly { readonly path: string; readonly text: string }[]
 }
+
+/** With `container` the address is one in that container's own network. */
+export type Listener = HostPort & { readonly container?: string }
 
 /** What the files of a route depend on. */
 export interface RouteScene {
@@ -154,17 +158,32 @@ export const clientForwarders = (
   scene: RouteScene,
   spec: NodeSpec,
   eth: HostPort,
-  socket: HostPort | null,
+  socket: Listener | null,
   socketsMax?: number,
 ): RouteUnit[] => [
   ...(directClient(spec) === null ? [forwarder(scene, spec, eth, scene.route.port)] : []),
   ...(socket === null ? [] : [forwarder(scene, spec, socket, scene.route.port + 1, socketsMax)]),
 ]
 
+/** Runs a command as nobody in the network of the container $0. Each start of that has a new network, so the command ends with it. */
+const inNetwork = `pid=$(docker inspect --format '{{.State.Pid}}' "$0") && [ "$pid" != 0 ] || exec sleep 1
+{ while [ -e "/proc/$pid" ]; do sleep 1; done; kill $$; } &
+exec nsenter --target "$pid" --net --setuid 65534 --setgid 65534 "$@"`
+
+/** The words before a forwarder's program, and its rights. */
+const placeOf = ({ container }: Listener) =>
+  container === undefined
+    ? { before: '', user: 'nobody', rights: `\n${sandbox}` }
+    : {
+        before: `/bin/sh -c ${execQuote(inNetwork)} ${execQuote(container)} `,
+        user: 'root',
+        rights: `CAP_SYS_ADMIN CAP_SYS_PTRACE CAP_SETUID CAP_SETGID CAP_KILL\n${sandbox.replace('Namespaces=yes', 'Namespaces=net')}`,
+      }
+
 function forwarder(
   { runbook, route }: RouteScene,
   { address, paths, rpc, ssh, unit }: NodeSpec,
-  to: HostPort,
+  to: Listener,
   port = to.port,
   connectionsMax = Number.POSITIVE_INFINITY,
 ): RouteUnit {
@@ -181,18 +200,18 @@ FreeBind=yes
 [Install]
 WantedBy=sockets.target
 `
+  const { before, user, rights } = placeOf(to)
   // It logs each refused connection, five a second while the node is down. It takes an IPv6 address only without brackets.
   // A shutdown stops it after the node, which may take a while to hand over.
   const service = `${head}StartLimitIntervalSec=0
 Before=${unit}
 
 [Service]
-ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=${Math.min(connectionsMax, 4_096)} ${to.host}:${to.port}
+ExecStart=${before}/lib/systemd/systemd-socket-proxyd --connections-max=${Math.min(connectionsMax, 4_096)} ${to.host}:${to.port}
 Environment=SYSTEMD_LOG_LEVEL=crit
-User=nobody
+User=${user}
 LimitNOFILE=65536
-CapabilityBoundingSet=
-${sandbox}
+CapabilityBoundingSet=${rights}
 `
   return {
     unit: `${name}.socket`,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { socketsMax, walletFindings } from '../../src/traffic/client-listeners.ts'
+import { socketOf, socketsMax, walletFindings } from '../../src/traffic/client-listeners.ts'
 import { callsAtOneClient } from '../../src/traffic/wallets/limits.ts'
 
 const started = (flags: Record<string, string>) => ({ pid: 1, flags: new Map(Object.entries(flags)) })
@@ -20,4 +20,20 @@ test("WebSockets on the node's port leave room for the lanes and the node", () =
   const shared = socketsMax(started({ '--ws.port': '8545' }), 2)
   expect(shared).toBeGreaterThan(100)
   expect(shared + callsAtOneClient(2)).toBeLessThan(490)
+})
+
+const everywhere = { '--ws.addr': '0.0.0.0' }
+const inside = { host: '127.0.0.1', port: 8546, container: 'reth' }
+
+test.each([
+  ["on the host's network", { container: 'reth' }, { host: '127.0.0.1', port: 8546 }],
+  [
+    'at a published port',
+    { ...everywhere, container: 'reth', leads: '18546:8546' },
+    { host: '::1', port: 18546 },
+  ],
+  ['at a port that is not published', { ...everywhere, container: 'reth', leads: '18545:8545' }, inside],
+  ["on the container's loopback", { container: 'reth', leads: '18546:8546' }, inside],
+])('a forwarder reaches the WebSocket of a container %s', (_, flags, listener) => {
+  expect(socketOf(started(flags), { host: '::1', port: 18545 })).toEqual(listener)
 })

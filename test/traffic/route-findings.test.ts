@@ -1,7 +1,8 @@
-import { PassThrough } from 'node:stream'
+import { PassThrough, Transform } from 'node:stream'
 import { expect, test } from 'vitest'
 import { runbookFromText } from '../../src/runbook/load.ts'
 import type { Host, NodesContext } from '../../src/step/step.ts'
+import { clientFindings } from '../../src/traffic/client-listeners.ts'
 import { sceneOf } from '../../src/traffic/inspect-route.ts'
 import { flowFindings, trafficFindings } from '../../src/traffic/route-findings.ts'
 import { recording } from '../remote/recording.ts'
@@ -55,6 +56,30 @@ test('SELinux is named on a node with a forwarder, also where that node is no pr
   expect(found.filter(({ id }) => id === 'selinux-enforcing')).toMatchObject([
     { host: 'node-2', level: 'warns', cure: expect.stringContaining('systemd_socket_proxyd_bind_any=1') },
   ])
+})
+
+/** The findings of a client with these flags, behind a forwarder that gives this answer. */
+function behindForwarder(flags: string, answer: string) {
+  const context = contextWith((_, says) =>
+    says.includes('execution clients') ? `client\npid=7\nprogram=ev-reth\n${flags}\n` : '',
+  )
+  const tunnel = async () =>
+    new Transform({
+      transform() {
+        this.push(answer)
+        this.push(null)
+      },
+    })
+  const { spec, remote } = context.source
+  return clientFindings(context, { spec, remote: { ...remote, tunnel } }, { host: spec.address, port: 9546 })
+}
+
+test('check says when WebSockets do not work, and passes only a forwarder that leads to an answer', async () => {
+  expect(await behindForwarder('', '')).toMatchObject([
+    { level: 'notes', cure: expect.stringMatching(/evha restart RUNBOOK --client-flag ws$/) },
+  ])
+  expect(await behindForwarder('--ws', '')).toMatchObject([{ id: 'traffic-port-closed', level: 'warns' }])
+  expect(await behindForwarder('--ws', 'HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n')).toEqual([])
 })
 
 /** The findings of a proxy whose health checks pass from this time on. */

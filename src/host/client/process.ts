@@ -78,14 +78,21 @@ export interface ClientProcess {
   readonly flags: Printed
 }
 
-/** The port of the host that leads to this port of the client. */
-export function publishedPort(flags: Printed, port: number): number {
-  const lead = flags
+const leadTo = (flags: Printed, port: number) =>
+  flags
     .get('leads')
     ?.split(',')
     .find((one) => one.endsWith(`:${port}`))
-  return lead === undefined ? port : Number.parseInt(lead, 10)
-}
+
+/** The port of the host that leads to this port of the client. */
+export const publishedPort = (flags: Printed, port: number): number =>
+  Number.parseInt(leadTo(flags, port) ?? String(port), 10)
+
+/** The client's container, if that has a network of its own and the host does not reach this listener in it. */
+export const containerAround = (flags: Printed, port: number, isOnLoopback: boolean): string | undefined =>
+  flags.has('leads') && (isOnLoopback || leadTo(flags, port) === undefined)
+    ? flags.get('container')
+    : undefined
 
 /** They wait for the client, and have its command line in their own. */
 const starters = /^(docker|docker-init|podman|tini|dumb-init|sudo|runuser|su|sh|bash|dash)$/

@@ -15,6 +15,7 @@ import { containerDir } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
+import { routeAtEnd } from '../../traffic/keep-route.ts'
 import { askedOf, type UpgradeContext } from './facts.ts'
 
 /** The future members with a running client. They get the same change, because `check` asks it of every client. */
@@ -48,8 +49,10 @@ export async function endClients(context: UpgradeContext, isNew: boolean) {
   const hosts = context.nodes.filter((host) => restartOf(context, host) !== null)
   const warnings = await onEach(isNew ? hosts : [], (host) => whyNotChanged(context, host))
   const kept = await onEach(hosts, (host) => runOk(context, host, removeUnused(clientFiles(context, host))))
+  // A client's flags say where its forwarders lead.
+  const { notes = [] } = isNew && hosts.length > 0 ? await routeAtEnd(context) : {}
   return {
-    notes: Object.values(warnings).flatMap((why) => (why === '' ? [] : `WARNING: ${why}`)),
+    notes: [...Object.values(warnings), ...notes].flatMap((why) => (why === '' ? [] : `WARNING: ${why}`)),
     leftBehind: Object.entries(kept).flatMap(([name, paths]) =>
       paths.split('\n').flatMap((path) => (path === '' ? [] : `${name}: ${path}, as it was before`)),
     ),
