@@ -5,6 +5,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { UsersCount } from '../../lab/users/users.ts'
+import { loadRunbook } from '../../src/runbook/load.ts'
 import { outputOf } from '../output-of.ts'
 import { networkOf } from './connect.ts'
 import { addressOf, type Hosts } from './hosts.ts'
@@ -31,7 +32,8 @@ export async function usersThrough(
   url = txUrl,
 ): Promise<UsersCount> {
   // The nodes' RPC is on loopback; the forwarders offer it on these ports, and only to the proxy's host.
-  const nodes = hosts.names.map((host) => `${addressOf(host)}:8331`)
+  const { port } = loadRunbook(hosts.runbook).source.rpc
+  const nodes = hosts.names.map((host) => `${addressOf(host)}:${port + 1_000}`)
   const users = spawn('nsenter', [
     ...networkOf(hosts.dir, 'da'),
     process.execPath,
