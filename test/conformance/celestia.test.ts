@@ -13,7 +13,7 @@ import { byRestart, jointFindings, ownFindings } from '../../src/chain/da/access
 import { askDa } from '../../src/chain/da/answers.ts'
 import type { DaContext } from '../../src/chain/da/route.ts'
 import { readConfig } from '../../src/evnode/config/config.ts'
-import { type DaOptions, daClient, hasNoConsensus, isDenied, isPruned } from '../../src/evnode/da.ts'
+import { type DaOptions, daClient, hasNoConsensus, isDenied, isPruned, requestBytesMax } from '../../src/evnode/da.ts'
 import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import type { Answer } from '../../src/evnode/rpc/rpc.ts'
 import type { FindingId } from '../../src/step/finding-ids.ts'
@@ -107,6 +107,14 @@ function shapeOf(answer: Answer<unknown>): string {
   return `${answer.status}, ${reading}: ${answer.message.replaceAll(/\d+/g, 'N').trim()}`
 }
 
+function expectRecorded(name: string, seen: object): void {
+  if (real !== null) {
+    recorded[name] = seen
+    writeFileSync(recordedFile, `${JSON.stringify(recorded, null, 2)}\n`)
+  }
+  expect(seen).toEqual(recorded[name])
+}
+
 test.each(Object.entries(setUps))('%s', async (name, setUp) => {
   const doorOf = async (of: string) => real?.[of] ?? labDoor(setUps[of] ?? setUp)
   const [door, healthy] = [await doorOf(name), await doorOf('healthy')]
@@ -127,11 +135,21 @@ test.each(Object.entries(setUps))('%s', async (name, setUp) => {
     heightZero: await blobsAt(0),
     futureHeight: await blobsAt(1_000_000_000),
   }
-  if (real !== null) {
-    recorded[name] = seen
-    writeFileSync(recordedFile, `${JSON.stringify(recorded, null, 2)}\n`)
-  }
-  expect(seen).toEqual(recorded[name])
+  expectRecorded(name, seen)
   const found = [...ownFindings(own, byRestart), ...jointFindings([usual, own], 'node-1')]
   expect(found.map(({ id }) => id)).toEqual(setUp.finds)
+})
+
+test('a member that polls', async () => {
+  const { port, token } = real?.['healthy'] ?? (await labDoor({ finds: [] }))
+  const options = { address: 'http://poll@127.0.0.1', timeoutMs: 60_000 }
+  const da = clientAt(port, { ...options, authToken: new Secret(token) })
+  const seen = {
+    head: shapeOf(await da.head()),
+    submit: shapeOf(await da.maySubmit()),
+    largestPost: shapeOf(await da.padded(requestBytesMax)),
+    largestMessage: await da.takesOverWebSocket(requestBytesMax),
+    withoutToken: shapeOf(await clientAt(port, options).head()),
+  }
+  expectRecorded('a member that polls', seen)
 })
