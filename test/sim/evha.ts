@@ -348,7 +348,9 @@ export class Evha implements Watcher {
           endsSubscriptions: async () => false,
           padded: async (bytes) => {
             sim.daPaddedBytes += bytes
-            return bytes > sim.daPostMax ? { kind: 'refused', status: 413, message: '' } : asked(() => 1)
+            if (bytes > sim.daPostMax) return { kind: 'refused', status: 413, message: '' }
+            // A healthy DA answers at once, so that the seeds of planted faults keep their timing.
+            return sim.daIsSilent ? asked(() => 1) : { kind: 'ok', value: 1 }
           },
           takesOverWebSocket: async () => sim.daHasWebSockets,
           maySubmit: () => asked(() => true as const),

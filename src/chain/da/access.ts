@@ -135,6 +135,12 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
       `DA on ${place} does not answer within ${duration(head.afterMs)}, the node's own limit`,
       `read the log of that DA node, and restart it; or use another DA node, and ${change(spec)}`,
     )
+  // DA takes each request with `Connection: upgrade` for a WebSocket.
+  if (head.kind === 'refused' && head.status === 400 && head.message.trim() === 'Bad Request')
+    return found(
+      `DA on ${place} takes no POST, and evha and the guards need those`,
+      'let the proxy before it send `Connection: upgrade` only for a WebSocket; in nginx: proxy_set_header Connection $http_connection',
+    )
   if (head.kind === 'refused' || head.kind === 'garbled')
     return found(
       `DA on ${place} does not report its height`,

@@ -88,6 +88,7 @@ test.each<[string, Partial<DaClient>, string, RegExp]>([
     /does not answer within 1 min/,
   ],
   ['401', { head: refused('', 401) }, 'blocks', /requires a token/],
+  ['a proxy that upgrades every request', { head: refused('Bad Request\n', 400) }, 'blocks', /takes no POST/],
   ['a bad gateway', { head: refused('Bad Gateway', 502) }, 'blocks', /does not report its height/],
   [
     'a token to read',
