@@ -20,11 +20,12 @@ export function launchArgv(argv: readonly string[], nonce: string): string[] {
 /**
  * Text for the host's login shell that becomes `argv`. It is base64, because a login shell may be fish or csh, and all
  * shells read one word without newlines and quotes alike. The umask is set, because with a login's 027 or 077 the
- * node's user could not read new files. `sudo` has sudo's options; without them the login's user runs it.
+ * node's user could not read new files. The PATH of sudo may lack /usr/local, which that of a unit has. `sudo` has
+ * sudo's options; without them the login's user runs it.
  */
 export function loginText(argv: readonly string[], sudo?: string): string {
   const packed = Buffer.from(`exec ${quoteAll(argv)}`).toString('base64')
-  return `exec ${sudo === undefined ? '' : `sudo ${sudo} -- `}sh -c 'umask 022; eval "$(echo "$0" | base64 -d)"' ${packed}`
+  return `exec ${sudo === undefined ? '' : `sudo ${sudo} -- `}sh -c 'umask 022; PATH=$PATH:/usr/local/sbin:/usr/local/bin; eval "$(echo "$0" | base64 -d)"' ${packed}`
 }
 
 export const waitingShellArgv: readonly [string, ...string[]] = [

@@ -152,3 +152,10 @@ test('a group without its leader is still killed', async () => {
   expect(stopGroup(pid, ticks)).toBe(0)
   expect(membersOf(pid)).toEqual([])
 })
+
+test("a command finds the programs in /usr/local/bin, also where sudo's PATH lacks that", () => {
+  const { stdout } = spawnSync('sh', ['-c', loginText(['printenv', 'PATH'])], {
+    env: { PATH: '/usr/bin:/bin' },
+  })
+  expect(String(stdout).trim().split(':')).toContain('/usr/local/bin')
+})
