@@ -54,7 +54,7 @@ const namesOf = (all: readonly Listed[]) => all.map(({ unit }) => unit).join(', 
 function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
   if (all.length === 0) return []
   const fileOf = ({ kind, unit }: Listed) =>
-    exemptionFile(spec, kind === 'guard' || kind === 'client' ? spec.unit : unit)
+    exemptionFile(spec, kind === 'forwarder' || kind === 'proxy' ? unit : spec.unit)
   const finding = warns(
     'updates-restart',
     spec.name,
@@ -84,8 +84,8 @@ function restartsDue({ name }: NodeSpec, all: readonly Listed[]): Finding[] {
     all.filter(({ kind }) => kind === 'proxy'),
     all.filter(({ kind }) => kind !== 'proxy'),
   ]
-  // A plain restart leaves clients and forwarders running.
-  const needsReboot = others.some(({ kind }) => kind === 'client' || kind === 'forwarder')
+  // A plain restart leaves clients, forwarders and helpers running.
+  const needsReboot = others.some(({ kind }) => kind !== 'member' && kind !== 'guard')
   return [
     ...(others.length === 0
       ? []

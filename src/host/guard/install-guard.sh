@@ -10,7 +10,7 @@ exemptions=$9 member=${10} hasClient=${11}
 programText=$(cat)
 has() { [ -e "$1" ] && [ "$(cat "$1")" = "$2" ]; }
 PATH=$PATH:/usr/sbin:/sbin
-for unit in "$member" "$guard" $([ -z "$hasClient" ] || client_units); do exempt "$exemptions" "$unit"; done
+for unit in "$member" "$guard" $(helper_units "${unitFile%/*}/$member") $([ -z "$hasClient" ] || client_units); do exempt "$exemptions" "$unit"; done
 for tool in iptables curl; do
   command -v "$tool" >/dev/null || install_packages "$tool"
 done

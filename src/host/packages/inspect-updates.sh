@@ -15,6 +15,7 @@ inspect() {
 }
 [ -z "$member" ] || inspect member "$member" "$member"
 [ ! -f "$units/$guard" ] || inspect guard "$guard" "$member"
+[ -z "$member" ] || for unit in $(helper_units "$units/$member"); do inspect helper "$unit" "$member"; done
 [ -z "$hasClient" ] || for unit in $(client_units); do inspect client "$unit" "$member"; done
 for file in "$units/evha-forward-$chain-"[0-9]*.service; do
   [ ! -e "$file" ] || inspect forwarder "${file##*/}" "${file##*/}"

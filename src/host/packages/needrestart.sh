@@ -22,3 +22,14 @@ client_units() {
     sed -n 's|^[^:]*:[^:]*:/system[.]slice/\([^/]*[.]slice/\)*\([A-Za-z0-9_.@:-]*[.]service\)$|\2|p' "${cmdline%/*}/cgroup" 2> /dev/null || :
   done | sort -u
 }
+
+# `helper_units UNIT_FILE` prints the units that pass connections for a node from Compose: to its old names, and to other containers.
+helper_units() {
+  for helper in "${1%.service}-reach-"[0-9]*.service; do [ ! -e "$helper" ] || echo "${helper##*/}"; done
+  [ -e "$1" ] || return 0
+  while IFS= read -r setting; do
+    case $setting in *[!A-Za-z0-9_./=\ -]*) continue ;; ExecStopPost=/*' evha-end') project=${setting#*=} ;; *) continue ;; esac
+    project=${project%/*}
+    [ ! -e "$project/names" ] || echo "${project##*/}-names.service"
+  done < "$1"
+}

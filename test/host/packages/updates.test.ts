@@ -76,3 +76,17 @@ test('a replaced library gets the command that restarts its process', async () =
   for (const unit of [forwarder, proxy]) maps(unit, 'r-xp', `${libc} (deleted)`)
   expect(await cures()).toEqual(['evha restart RUNBOOK --reboot', 'evha check RUNBOOK --fix'])
 })
+
+test('the units that pass connections for a node from Compose are exempt with their member', async () => {
+  const { spec, run, found } = aHost()
+  const [{ units }, dir] = [spec.paths, exemptionsDir(spec)]
+  mkdirSync(dir, { recursive: true })
+  mkdirSync(`${units}/project`)
+  writeFileSync(`${units}/project/names`, '')
+  writeFileSync(`${units}/${member}`, `ExecStopPost=${units}/project/evm evha-end\n`)
+  writeFileSync(`${units}/node@a-reach-8551.service`, '')
+  const [finding] = await found()
+  expect(finding?.what).toContain('node@a-reach-8551.service, project-names.service')
+  for (const argv of finding?.fix?.commands ?? []) run(argv)
+  expect(await found()).toEqual([])
+})
