@@ -140,10 +140,11 @@ const login = () => ['--identity', `${hostsDir}/operator_key`, '--known-hosts', 
 
 /** Puts the sequencer under a unit. */
 export const attach = (hosts: Hosts, ...options: readonly string[]) =>
-  hosts.evha('attach', sshOf('node-1'), '--json', ...login(), ...options)
+  hosts.evha('attach', sshOf(hosts, 'node-1'), '--json', ...login(), ...options)
 
 /** Gives it back to Docker. */
-export const detach = (hosts: Hosts) => hosts.evha('attach', sshOf('node-1'), '--undo', '--json', ...login())
+export const detach = (hosts: Hosts) =>
+  hosts.evha('attach', sshOf(hosts, 'node-1'), '--undo', '--json', ...login())
 
 /**
  * Makes a runbook from the running project, like the next steps of docs/docker-compose.md; the hosts have nothing of
@@ -153,13 +154,13 @@ export async function writeRunbook(hosts: Hosts, ...options: readonly string[]):
   const words = recipe(
     'evha init --source root@10.0.0.11 --peer root@10.0.0.12 --peer root@10.0.0.13 --out my-chain.yaml',
     {
-      ...Object.fromEntries(hosts.names.map((host, k) => [`root@10.0.0.1${k + 1}`, sshOf(host)])),
+      ...Object.fromEntries(hosts.names.map((host, k) => [`root@10.0.0.1${k + 1}`, sshOf(hosts, host)])),
       'my-chain.yaml': hosts.runbook,
     },
   )
   const init = await hosts.evha(
     ...words,
-    ...hosts.names.slice(3).flatMap((host) => ['--peer', sshOf(host)]),
+    ...hosts.names.slice(3).flatMap((host) => ['--peer', sshOf(hosts, host)]),
     ...login(),
     ...options,
   )
@@ -200,7 +201,7 @@ export async function expectConfined(hosts: Hosts, host: string): Promise<void> 
   expect(await openTokens(hosts, host)).toEqual([])
 }
 
-const sshOf = (host: string) => `root@${addressOf(host)}`
+const sshOf = ({ login }: Hosts, host: string) => `${login}@${addressOf(host)}`
 
 /** When each container of the project was started. */
 export const startTimes = async (hosts: Hosts) => {

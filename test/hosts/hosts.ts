@@ -72,6 +72,8 @@ export interface Wish extends Partial<Patience> {
   readonly bare?: boolean
   /** The hosts are a fresh Debian 13, and only the sequencer's has the node, its user and its passphrase. */
   readonly fresh?: boolean
+  /** The hosts are like Ubuntu 26.04. With `compose` they have its Docker, with containerd's image store. */
+  readonly today?: boolean
   /** Names a further set of hosts, which runs beside the usual one in a network of its own. */
   readonly set?: string
   /** The program of another evha than the built one. */
@@ -83,6 +85,13 @@ export interface Wish extends Partial<Patience> {
 /** Docker's own files on the hosts, installed by `script/hosts able`. */
 const dockerEnv = { EVHA_HOSTS_DOCKER: process.env['EVHA_DOCKER'] ?? '/var/tmp/evha-docker' }
 const freshEnv = { EVHA_HOSTS_FRESH: process.env['EVHA_FRESH'] ?? '/var/tmp/evha-fresh' }
+const todayDir = process.env['EVHA_TODAY'] ?? '/var/tmp/evha-modern'
+
+const todayEnv = ({ compose }: Wish) => ({
+  EVHA_HOSTS_TODAY: 'yes',
+  EVHA_HOSTS_FRESH: todayDir,
+  ...(compose === true ? { EVHA_HOSTS_DOCKER: `${todayDir}/docker` } : {}),
+})
 
 const dirOf = ({ set }: Wish) => (set === undefined ? hostsDir : `${hostsDir}-${set}`)
 
@@ -90,12 +99,15 @@ const dirOf = ({ set }: Wish) => (set === undefined ? hostsDir : `${hostsDir}-${
 const envOf = (wish: Wish): Record<string, string> => ({
   ...(wish.compose === true ? dockerEnv : {}),
   ...(wish.fresh === true ? freshEnv : {}),
+  ...(wish.today === true ? todayEnv(wish) : {}),
   ...(wish.set === undefined ? {} : { EVHA_HOSTS_DIR: dirOf(wish), EVHA_HOSTS_NETNS: basename(dirOf(wish)) }),
 })
 
 /** Machines with their own systemd and sshd, a live single sequencer on node-1, and DA beside them. */
 export interface Hosts extends Site {
   readonly application: Application
+  /** The user that an operator logs in as. */
+  readonly login: string
   /** Where `script/hosts` keeps these machines. */
   readonly dir: string
   /** The built evha, in the hosts' network. Unlike `evha`, it does not compare what a run leaves with its report. */
@@ -142,7 +154,7 @@ export async function startHosts(
   }
   try {
     const up = await run(script, ['up', String(count)], {
-      timeoutMs: wish.fresh === true ? freshUpTimeoutMs : upTimeoutMs,
+      timeoutMs: (wish.fresh ?? wish.today) === true ? freshUpTimeoutMs : upTimeoutMs,
       env: envOf(wish),
     }).ended
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
@@ -211,6 +223,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
   return {
     chain: 'hosts-chain',
     application: wish.evm === true ? evm : testapp,
+    login: wish.today === true ? 'ubuntu' : 'root',
     runbook,
     stateDir,
     dir,

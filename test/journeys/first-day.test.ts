@@ -42,6 +42,13 @@ const three = onHosts(3, { evhaMs: 850_000 })
 const compose = onHosts(3, { evhaMs: 850_000, compose: true })
 const evm = onHosts(3, { evhaMs: 1_500_000, evm: true })
 const fresh = onHosts(3, { evhaMs: 850_000, onMs: 600_000, fresh: true, intake: '127.0.0.1:9090' })
+const today = onHosts(3, {
+  evhaMs: 850_000,
+  onMs: 600_000,
+  fresh: true,
+  today: true,
+  intake: '127.0.0.1:9090',
+})
 
 /** The hosts reach no archive of packages, so this apt-get has only the one. */
 const withoutHaproxy = `mv /usr/sbin/haproxy /usr/sbin/haproxy.packed
@@ -63,16 +70,19 @@ const installedOn = async (hosts: Hosts, host: string) =>
     .filter(Boolean)
 
 /** Nobody edits the runbook, and whatever the hosts lack comes from evha and their real apt-get. */
-function onFreshHosts(stage: Stage<Hosts>): void {
+function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
   let DIGEST = ''
 
-  stage('init writes a runbook for hosts that have only Debian 13', async (hosts) => {
+  stage('init writes a runbook for hosts that have only their base system', async (hosts) => {
     for (const host of [...hosts.names, 'da']) {
-      expect((await did(hosts, host, 'cat /etc/debian_version')).stdout).toMatch(/^13\./)
+      expect((await did(hosts, host, 'cat /etc/debian_version')).stdout).toMatch(release)
       expect(await installedOn(hosts, host), host).toEqual(host === 'node-1' ? ['testapp'] : [])
     }
     rmSync(hosts.runbook)
-    const logins = hosts.names.map((host, k) => [`root@192.0.2.1${k + 1}`, `root@${addressOf(host)}`])
+    const logins = hosts.names.map((host, k) => [
+      `root@192.0.2.1${k + 1}`,
+      `${hosts.login}@${addressOf(host)}`,
+    ])
     await ends(hosts, 0, [
       ...recipe(
         'evha init --source root@192.0.2.11 --peer root@192.0.2.12 --peer root@192.0.2.13 --out my-chain.yaml',
@@ -80,7 +90,7 @@ function onFreshHosts(stage: Stage<Hosts>): void {
       ),
       // An operator has the first two in ~/.ssh, and a terminal asks for the third.
       ...['--identity', `${hosts.dir}/operator_key`, '--known-hosts', `${hosts.dir}/known_hosts`],
-      ...['--proxy', `root@${addressOf('node-2')}`],
+      ...['--proxy', `${hosts.login}@${addressOf('node-2')}`],
     ])
   })
 
@@ -139,9 +149,12 @@ function onFreshHosts(stage: Stage<Hosts>): void {
 
 journey(
   'first day',
-  { setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose, evm, fresh } },
+  {
+    setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose, evm, fresh, today },
+  },
   (stage, setUp) => {
-    if (setUp === 'fresh') return onFreshHosts(stage)
+    if (setUp === 'fresh') return onFreshHosts(stage, /^13\./)
+    if (setUp === 'today') return onFreshHosts(stage, /^(forky|14\.)/)
     const starter = setUp === 'compose' || setUp === 'evm' ? undefined : starters[setUp]
     let sequencer = ''
     let DIGEST = ''
