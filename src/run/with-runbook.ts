@@ -10,7 +10,7 @@ import { stateDirOption } from './command-on.ts'
 export function withRunbook(text: string, path: string, stateDir?: string): string {
   const option = stateDir === undefined ? '' : stateDirOption(stateDir)
   return text
-    .replace(/\bevha [a-z-]+ RUNBOOK\b[^;`,]*?(?=[;`,]|\. |\.?$)/g, (command) => command + option)
+    .replace(/\bevha [a-z-]+ RUNBOOK\b[^;`]*?(?=[;`]|[,.] |[,.]?$)/g, (command) => command + option)
     .replace(/(?<!-)\bRUNBOOK\b/g, () => quote(path))
 }
 

@@ -122,6 +122,11 @@ test.each([
   ).toBe(edited)
 })
 
+test('Compose pulls nothing over a pinned image', () => {
+  const text = 'services:\n  reth:\n    image: old\n    pull_policy: always\n'
+  expect(withService(text, 'reth', { image: 'new', flags: [] })).toContain('pull_policy: never')
+})
+
 test('in a compose file only that service changes', () => {
   const other = '  full:\n    command: node --a 1 --authrpc.port 1 # mine\n'
   const text = `services:\n  reth:\n    image: old\n    command: [node, --a, "1", --authrpc.port, "1"]\n${other}`

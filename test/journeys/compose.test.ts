@@ -1,4 +1,4 @@
-// A sequencer in Docker Compose goes to a cluster of containers, and back. node-2 has containerd's image store.
+// A sequencer in Docker Compose goes to a cluster of containers, and back. node-2 has containerd's image store, node-3 the classic one.
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync, rmSync } from 'node:fs'
@@ -17,7 +17,7 @@ import {
   writeRunbook,
 } from '../hosts/compose-stack.ts'
 import type { Hosts } from '../hosts/hosts.ts'
-import { expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
+import { build, choicesIn, expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -31,16 +31,28 @@ const containersOn = async (hosts: Hosts, host: string) =>
 /** A Docker whose first copy out of a container breaks off. */
 const brokenCopy = `#!/bin/sh
 case " $* " in *' cp -a '*) rm "$0"; echo 'unexpected EOF' >&2; exit 1 ;; esac
-exec /usr/bin/docker "$@"
+PATH=/usr/local/bin:/usr/bin exec docker "$@"
 `
+
+/** Replaces the file, as an update does. A restart of Docker is another matter, and Debian exempts it. */
+const newLibc = `libc=$(echo /usr/lib/*/libc.so.6); cp -p $libc $libc.new && mv $libc.new $libc
+needrestart -r a -l 2>&1`
 
 const three = onHosts(3, { compose: true })
 
-journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, setUp) => {
-  const compose = setUp === 'compose' ? 'docker compose' : 'docker-compose'
+const today = onHosts(3, { compose: true, today: true })
+
+/** As where Docker came from its own archive, and sudo has the PATH of RHEL. */
+const dockerOutsideSudo = `mv /usr/bin/docker /usr/local/bin/
+sed -i 's|secure_path=.*|secure_path="/usr/sbin:/usr/bin:/sbin:/bin"|' /etc/sudoers
+! runuser -u ubuntu -- sudo sh -c 'command -v docker'`
+
+journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (stage, setUp) => {
+  const compose = setUp === 'compose-v1' ? 'docker-compose' : 'docker compose'
 
   stage('a home in no volume is saved behind a gate, also after a copy that broke off', async (hosts) => {
     await withRegistry(hosts)
+    if (setUp === 'today') await onAll(hosts, dockerOutsideSudo)
     await inProject(
       hosts,
       `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#; s#command: start#& --kv-endpoint 0.0.0.0:9090#' docker-compose.yml && docker compose up -d
@@ -53,7 +65,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
       code: 4,
       stdout: expect.stringContaining('--confirm save='),
     })
-    await did(hosts, 'node-1', 'install /dev/stdin /usr/local/bin/docker', brokenCopy)
+    await did(hosts, 'node-1', 'install /dev/stdin /usr/local/sbin/docker', brokenCopy)
     expect((await attach(hosts, ...saving)).stdout).toContain('unexpected EOF')
     expect(await folder()).toBe(before)
     await inProject(
@@ -133,17 +145,53 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
     })
   })
 
-  stage('restart gives each member a new image from a registry', async (hosts) => {
-    await release(hosts, 2)
-    const { said } = await ends(
-      hosts,
-      0,
-      recipe('evha restart runbook.yaml --image example/ev-node:v2', { 'example/ev-node:v2': tag }),
-      'restart',
-    )
-    expect(said).toMatch(/the guard of \S+ passed the test/)
-    await expectRelease(hosts, 2)
-  })
+  if (setUp === 'today')
+    stage('after a new libc needrestart restarts nothing of the cluster', async (hosts) => {
+      const started = () =>
+        onAll(hosts, "systemctl show --property=Id,InvocationID 'ev-node*.service' 'evha-*.service' | sort")
+      const before = await started()
+      expect(before[0]).toContain('ev-node-names')
+      for (const said of await onAll(hosts, newLibc)) expect(said).toContain('systemctl restart')
+      expect(await started()).toEqual(before)
+    })
+
+  stage(
+    "a follower's own build and the registry's image have one name: the operator chooses",
+    async (hosts) => {
+      const digest = await release(hosts, 2)
+      await did(
+        hosts,
+        'node-2',
+        build("$(docker inspect --format '{{.Config.Image}}' ev-node-member)", 7, tag),
+      )
+      const ownId = async () =>
+        (await did(hosts, 'node-2', `docker image inspect --format '{{.Id}}' ${tag}`)).stdout.trim()
+      const built = await ownId()
+      const asked = recipe('evha restart runbook.yaml --image example/ev-node:v2', {
+        'example/ev-node:v2': tag,
+      })
+      const choices = choicesIn((await ends(hosts, 3, asked, 'restart')).stderr)
+      expect(Object.keys(choices)).toEqual(['from the registry', 'from node-2'])
+      await ends(hosts, 5, 'abort')
+      const [own = [], pulled = []] = [choices['from node-2'], choices['from the registry']]
+
+      if (setUp !== 'compose') {
+        expect((await ends(hosts, 0, own, 'restart')).said).toContain(`from node-2, digest ${built}`)
+        await expectRelease(hosts, 7)
+      }
+
+      expect((await ends(hosts, 4, pulled)).said).toContain(`from the registry, digest ${digest}`)
+      // Between the gate and the start, the name that evha has pinned moves to the other image.
+      await did(
+        hosts,
+        'node-2',
+        `docker tag ${tag} $(sed -n 's/^ *image: "\\(.*\\)"/\\1/p' /opt/ev-node/*.evha-new)`,
+      )
+      expect((await ends(hosts, 0, 'resume', 'restart')).said).toMatch(/the guard of \S+ passed the test/)
+      await expectRelease(hosts, 2)
+      expect(await ownId()).toBe(built)
+    },
+  )
 
   // The operator's container has the old image, which may not read what the new one has written.
   stage('a rollback keeps that image: the sequencer runs in the spare container', async (hosts) => {

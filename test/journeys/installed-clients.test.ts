@@ -11,6 +11,7 @@ import { inProject, startTimes, writeRunbook } from '../hosts/compose-stack.ts'
 import { connectOn } from '../hosts/connect.ts'
 import { cutOffAtBlock } from '../hosts/cut-off-at-block.ts'
 import { ethUrlOf, type Hosts } from '../hosts/hosts.ts'
+import { registry } from '../hosts/registry.ts'
 import { transfersTo } from '../hosts/transfers.ts'
 import { withRoute } from '../hosts/users.ts'
 import { home } from '../hosts/worlds.ts'
@@ -121,9 +122,11 @@ journey('installed clients', { setUps }, (stage, setUp) => {
     stage(
       "clients in the project and in evha's units get an image, a flag and a fork, behind the proxy",
       async (hosts) => {
+        // No registry runs there.
+        const image = `${registry}/ev-reth:v2`
         const running = (format: string) =>
           `docker inspect --format '${format}' $(docker ps -q -f 'name=ev-node-client|ev-reth.1')`
-        await did(hosts, 'node-2', `docker tag $(${running('{{.Image}}')}) example/ev-reth:v2`)
+        await did(hosts, 'node-2', `docker tag $(${running('{{.Image}}')}) ${image}`)
         const spec = `${hosts.stateDir}/spec.json`
         writeFileSync(
           spec,
@@ -133,11 +136,11 @@ journey('installed clients', { setUps }, (stage, setUp) => {
         await ends(
           hosts,
           0,
-          `${recipe('evha restart RUNBOOK --client-image example/ev-reth:v2').join(' ')} --client-flag txpool.max-account-slots=999 --client-spec ${spec}`,
+          `${recipe('evha restart RUNBOOK --client-image example/ev-reth:v2', { 'example/ev-reth:v2': image }).join(' ')} --client-flag txpool.max-account-slots=999 --client-spec ${spec}`,
           'restart',
         )
         for (const one of await onAll(hosts, running('{{.Config.Image}} {{.Args}}')))
-          expect(one).toMatch(/^example.ev-reth:v2 .*slots=999/s)
+          expect(one).toMatch(/^\S+ev-reth:v2-evha-\w{12} .*slots=999/s)
         await allIncluded()
         expect((await check(hosts)).blockers).toEqual([])
       },

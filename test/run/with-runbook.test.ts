@@ -29,3 +29,9 @@ test('in a failure the path is absolute, because `evha status` repeats it elsewh
   } as const
   expect(failureWithRunbook(failure, 'a.yaml').hint).toBe(`evha check ${resolve('a.yaml')}`)
 })
+
+test('a comma in a value does not end the command', () => {
+  expect(withRunbook('evha restart RUNBOOK --client-flag ws.api=eth,net, then wait', 'a.yaml', '/s')).toBe(
+    'evha restart a.yaml --client-flag ws.api=eth,net --state-dir /s, then wait',
+  )
+})

@@ -66,7 +66,7 @@ export function addRestart(program: Command, act: Act): void {
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--binary <file>', 'a new build of the node, for nodes without a container')
-    .option('--image <name>', 'the new image for nodes in containers; hosts that lack it pull it')
+    .option('--image <name>', 'the new image for nodes in containers, from its registry or from a host')
     .option('--config <key=value>', 'change a setting of evnode.yaml; repeatable', collect)
     .option('--passphrase-file <file>', 'encrypt the key with the new passphrase in this local file')
     .addOption(ofAll('--client-binary <file>', 'a new build of the execution client'))

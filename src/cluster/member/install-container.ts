@@ -1,5 +1,7 @@
 import { changes, reads, script } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
+import { clientOf } from '../../evm/execution.ts'
+import { runningClient } from '../../evm/install/running-client.ts'
 import { kmsFileKey, kmsFileVariables } from '../../evnode/config/kms.ts'
 import { type KeptSettings, keptIn } from '../../evnode/container.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
@@ -21,7 +23,9 @@ import {
 import { readSecretFile } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import type { GateEvidence } from '../../step/facts.ts'
 import { runOk } from '../../step/run-command.ts'
 import { type CommonContext, fact, type Host, type StepContext } from '../../step/step.ts'
 
@@ -67,11 +71,35 @@ export async function kmsFilesOf(context: StepContext<MemberFacts>, unit: Unit):
   ]
 }
 
-/** The image that the source's container has. */
-export async function imageOf(context: CommonContext, source: Host): Promise<PinnedImage & ImageProgram> {
+async function aboutImage(context: CommonContext, source: Host) {
   const about = reads('see which image the node runs', [source.spec.binary, launcherVerbs.about])
   const [id = '', name = '', program = ''] = (await runOk(context, source, about)).trim().split(' ')
+  return { id, name, program }
+}
+
+/** The image that the source's container has. */
+export async function imageOf(context: CommonContext, source: Host): Promise<PinnedImage & ImageProgram> {
+  const { id, name, program } = await aboutImage(context, source)
   return { ...(await pinnedImage(context, source, id, name)), program }
+}
+
+/** For a gate: the images that new members get. */
+export async function copiedImageRows(
+  context: CommonContext & Parameters<typeof clientOf>[0],
+  from: Host,
+): Promise<GateEvidence['evidence']> {
+  const words = (name: string, id: string) => `${name}, from the container on ${from.spec.name}, digest ${id}`
+  const node = holdsContainer((await readNodeFiles(context, from)).unit)
+    ? await aboutImage(context, from)
+    : null
+  const client = clientOf(context, from)
+  const runs = client && (await runningClient(context, from, client))?.runs
+  return [
+    ...(node === null ? [] : [['image', words(node.name, node.id)] as const]),
+    ...(runs?.kind === 'container'
+      ? [['client image', `${words(runs.image, runs.imageId)}; for each host that had no client`] as const]
+      : []),
+  ]
 }
 
 /** Makes the container of a member from its unit, so that the window only has to start it. */

@@ -50,7 +50,15 @@ function inContainer(
 ): string[] {
   const name = unit.replace(/\.service$/, '')
   const options = [
-    ...['--rm', '--init', `--name=${name}`, '--network=host', `--user=${runs.ids}`, '--log-driver=none'],
+    ...[
+      '--rm',
+      '--init',
+      '--pull=never',
+      `--name=${name}`,
+      '--network=host',
+      `--user=${runs.ids}`,
+      '--log-driver=none',
+    ],
     `--volume=${files.config}:${files.config}:ro`,
     `--volume=${dataDir}:${dataDir}`,
     ...runs.limits,

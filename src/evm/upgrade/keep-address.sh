@@ -2,7 +2,8 @@
 # Docker gives a container the lowest free address of its network. A client that starts while the sequencer's container is down
 # could take that one's address, by which full nodes may know the sequencer. So an idle container keeps the address meanwhile.
 
-address_of() { docker inspect --format '{{range .NetworkSettings.Networks}}{{println .IPAddress}}{{end}}' "$1" | head -n 1; }
+# Docker 29 prints `invalid IP` for none.
+address_of() { docker inspect --format '{{range .NetworkSettings.Networks}}{{println .IPAddress}}{{end}}' "$1" | sed -n '1 { s/^[^0-9].*//; p; }'; }
 
 # `container_at_risk HELD_FILE CLIENT` prints the sequencer's container if its address is lower than the client's.
 container_at_risk() (

@@ -2,14 +2,14 @@
 
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { changes, reads, script } from '../../base/command.ts'
+import { changes, reads } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { Secret } from '../../base/secret.ts'
 import { flattened, type Settings } from '../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { objectOr } from '../../evnode/json.ts'
 import { withClientFlags, withService } from '../../evnode/unit/edit-flags.ts'
-import { shareImage } from '../../host/container/image.ts'
+import { type ImageOnHost, type PinnedImage, pinnedImage, shareImage } from '../../host/container/image.ts'
 import { readSecretFile } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { restartUnit } from '../../host/systemd/systemd.ts'
@@ -37,6 +37,8 @@ export interface NewClient {
   readonly restart: readonly string[]
   /** Each has its new version beside it. */
   readonly files: readonly string[]
+  /** Absent without one, and in older journals. */
+  readonly newImage?: PinnedImage
   /** The `config` of its present chain spec, if that changes. */
   readonly rules?: Settings
 }
@@ -60,6 +62,7 @@ export async function installNewClient(
   host: Host,
   client: ExecutionClient,
   change: ClientChange,
+  found: ImageOnHost | undefined,
 ): Promise<NewClient> {
   const running = await runningClient(context, host, client)
   if (running === null)
@@ -81,11 +84,11 @@ export async function installNewClient(
       `its execution client ${runs.kind === 'host' ? 'has no container' : 'runs in a container'}`,
       'give --client-binary for programs of a host, and --client-image for containers',
     )
+  const newImage = image === undefined ? await imageOfMovedTag(context, host, running) : found
+  const edit = { ...change, image: newImage?.image ?? image }
   const written = compose === null ? await commandFile(context, host, unit) : null
   const started =
-    compose === null
-      ? editedUnit(running, written, { ...change, image })
-      : await editedCompose(context, host, compose, change)
+    compose === null ? editedUnit(running, written, edit) : await editedCompose(context, host, compose, edit)
   if (started === null)
     throw refusal(
       host,
@@ -99,18 +102,7 @@ export async function installNewClient(
     ...spec,
     ...(binary === undefined ? [] : [{ path: program, text: binary }]),
   ]
-  if (image !== undefined) {
-    await shareImage(context, host, image)
-    await runOk(
-      context,
-      host,
-      changes(
-        `get ${image}`,
-        script('docker image inspect "$1" > /dev/null 2>&1 || docker pull -q "$1"', image),
-        { timeoutMs: 1_800_000 },
-      ),
-    )
-  }
+  if (newImage !== undefined) await shareImage(context, host, newImage)
   await installBeside(context, host, files, program)
   if (binary !== undefined) await tryProgram(context, host, running, `${program}.evha-new`)
   return {
@@ -118,8 +110,21 @@ export async function installNewClient(
     ...(runs.kind === 'host' ? {} : { container: runs.name }),
     restart: compose === null ? restartUnit(unit).argv : composeUp(compose),
     files: files.map(({ path }) => path),
+    ...(newImage === undefined ? {} : { newImage: { image: newImage.image, content: newImage.content } }),
     ...rules,
   }
+}
+
+/** A restart makes the container again, from its name. If that names another image by now, the present one is pinned. */
+async function imageOfMovedTag(
+  context: CommonContext,
+  host: Host,
+  { runs }: RunningClient,
+): Promise<ImageOnHost | undefined> {
+  if (runs.kind === 'host') return undefined
+  const look = reads('look for the image', ['docker', 'image', 'inspect', '--format', '{{.Id}}', runs.image])
+  if ((await runCommand(context, host, look)).stdout.trim() === runs.imageId) return undefined
+  return { ...(await pinnedImage(context, host, runs.imageId, runs.image)), on: host.spec.name }
 }
 
 /** The swap gives each file the mode of the present one. An old version from an earlier restart must not come back. */
@@ -233,7 +238,10 @@ function composeUp(runs: InContainer): string[] {
     ...(compose('version').startsWith('1.') ? ['docker-compose'] : ['docker', 'compose']),
     ...['-p', compose('project'), '--project-directory', compose('project.working_dir'), ...variables],
     ...composeFiles(runs).flatMap((path) => ['-f', path]),
-    ...['up', '-d', '--no-deps', '--force-recreate', '-t', String(stopSeconds), compose('service')],
+    ...['up', '-d', '--no-deps', '--force-recreate'],
+    // A `pull_policy` of the operator would change the image.
+    ...(compose('version').localeCompare('2.15', 'en', { numeric: true }) < 0 ? [] : ['--pull=never']),
+    ...['-t', String(stopSeconds), compose('service')],
   ]
 }
 
@@ -249,7 +257,8 @@ async function editedCompose(
       const text = withService(
         await runExact(context, host, readSecretFile(path)),
         runs.compose('service'),
-        change,
+        // Compose v1 before 1.28 refuses the key.
+        { ...change, pullsNever: !runs.compose('version').startsWith('1.') },
       )
       return text === null ? [] : { path, text }
     }),

@@ -5,6 +5,7 @@ import { duration } from '../../base/time-words.ts'
 import { lastClientError } from '../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { findClients } from '../../host/client/process.ts'
+import { runsContent } from '../../host/container/image.ts'
 import { lastLogOf } from '../../host/systemd/systemd.ts'
 import { runCommand, runOk, stuck, succeeds, until, whyIn } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
@@ -100,7 +101,7 @@ export async function seeNewClient(
         : `says: ${error}`
     throw stuck(`${name}: with the new files its execution client ${what}`, hint)
   }
-  const lacks = await notApplied(context, host, client, asked)
+  const lacks = await notApplied(context, host, { own, client }, asked)
   if (lacks !== undefined)
     throw stuck(
       `${name}: its execution client has restarted, and the change ${lacks} has no effect on it`,
@@ -130,7 +131,7 @@ async function isStarting(context: CommonContext, host: Host, own: NewClient, cl
 export async function notApplied(
   context: CommonContext,
   host: Host,
-  client: ExecutionClient,
+  { own: { newImage }, client }: Pick<ClientRestart, 'own' | 'client'>,
   { flags, image }: Pick<ClientChange, 'flags' | 'image'>,
 ): Promise<string | undefined> {
   const { words = [], runs } = (await runningClient(context, host, client)) ?? {}
@@ -138,8 +139,10 @@ export async function notApplied(
     flag.endsWith('=')
       ? !words.some((word) => `${word}=`.startsWith(`--${flag}`))
       : words.includes(`--${flag}`)
-  return (
-    flags.find((flag) => !isApplied(flag)) ??
-    (runs?.kind === 'container' && runs.image !== image ? image : undefined)
-  )
+  const hasImage =
+    runs?.kind !== 'container' ||
+    (newImage === undefined
+      ? image === undefined || runs.image === image
+      : await succeeds(context, host, runsContent(runs.name, newImage.content)))
+  return flags.find((flag) => !isApplied(flag)) ?? (hasImage ? undefined : (image ?? newImage?.image))
 }

@@ -32,7 +32,15 @@ export const withClientFlags = (text: string, flags: readonly string[]): string 
 export function withService(
   text: string,
   name: string,
-  { flags, image }: { readonly flags: readonly string[]; readonly image?: string | undefined },
+  {
+    flags,
+    image,
+    pullsNever,
+  }: {
+    readonly flags: readonly string[]
+    readonly image?: string | undefined
+    readonly pullsNever?: boolean
+  },
 ): string | null {
   const document = parseDocument(text)
   const service = document.getIn(['services', name])
@@ -61,5 +69,7 @@ export function withService(
     },
   })
   if (image !== undefined) service.set('image', image)
+  // The name is pinned, so what a registry has under it is not the operator's.
+  if (image !== undefined && (pullsNever || service.has('pull_policy'))) service.set('pull_policy', 'never')
   return hasCommand || image !== undefined ? document.toString({ lineWidth: 0 }) : null
 }

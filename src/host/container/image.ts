@@ -1,10 +1,10 @@
 import { changes, reads, script } from '../../base/command.ts'
-import { orNull, runCommand, runOk, stuck, succeeds } from '../../step/run-command.ts'
+import { runCommand, runOk, stuck } from '../../step/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../step/step.ts'
 import { pinImage } from './hold.ts'
 
 /** An image has some GB at most; the slowest link that is worth a migration carries it in this time. */
-const copyTimeoutMs = 1_800_000
+export const copyTimeoutMs = 1_800_000
 
 export interface PinnedImage {
   /** A name that no pull moves. */
@@ -24,6 +24,17 @@ export async function pinnedImage(
 ): Promise<PinnedImage> {
   const image = (await runOk(context, host, pinImage(id, name))).trim() || name
   return { image, content: (await runOk(context, host, contentOf(id))).trim() }
+}
+
+export interface ImageOnHost extends PinnedImage {
+  /** A node that has it. */
+  readonly on: string
+}
+
+/** Copies an image to a host that lacks it, from the node that has it. */
+export async function shareImage(context: StepContext, to: Host, image: ImageOnHost): Promise<void> {
+  const from = context.nodes.find(({ spec }) => spec.name === image.on)
+  if (from !== undefined) await bringImage(context, from, to, image)
 }
 
 /** Copies an image to a host that lacks it. */
@@ -51,22 +62,25 @@ export async function bringImage(
     throw stuck(`${to.spec.name}: the image ${image} did not arrive whole`)
 }
 
-/** Copies an image from another node to a host that lacks it and cannot pull it. Does nothing when no node has it. */
-export async function shareImage(context: StepContext, to: Host, image: string): Promise<void> {
-  const digests = ['docker', 'image', 'inspect', '--format', '{{len .RepoDigests}}', image] as const
-  const digestsOn = (host: Host) =>
-    orNull(context, () => runOk(context, host, reads('look for the image', digests)))
-  // `docker save` drops a name with a digest.
-  if (image.includes('@') || (await digestsOn(to)) !== null) return
-  for (const from of context.nodes.filter((host) => host !== to)) {
-    const count = await digestsOn(from)
-    if (count === null) continue
-    // An image that was built or loaded there is asked of no registry, where a stranger may own that name.
-    const pull = changes(`get ${image}`, ['docker', 'pull', '--quiet', image], { timeoutMs: copyTimeoutMs })
-    if (count.trim() !== '0' && (await succeeds(context, to, pull))) return
-    return bringImage(context, from, to, {
-      image,
-      content: (await runOk(context, from, contentOf(image))).trim(),
-    })
-  }
+/** Before a stop, because a tag may have moved since the gate. Throws when the host has lost one of these pinned images. */
+export async function holdImages(
+  context: CommonContext,
+  host: Host,
+  images: readonly (string | undefined)[],
+): Promise<void> {
+  const names = images.filter((name) => name !== undefined)
+  if (names.length === 0) return
+  const hold = script('. image-content.sh\nfor pinned; do hold_image "$pinned"; done', ...names)
+  await runOk(context, host, changes('see that each new image is the one that the gate showed', hold))
 }
+
+/** The image that a container really runs has that content. */
+export const runsContent = (container: string, content: string) =>
+  reads(
+    `see which image ${container} runs`,
+    script(
+      `. image-content.sh\nhas_content "$(docker inspect --format '{{.Image}}' "$1")" "$2"`,
+      container,
+      content,
+    ),
+  )

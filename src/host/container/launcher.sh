@@ -12,6 +12,11 @@ clears=/run/$name.clears
 # Exists after Docker has refused to start the operator's own container.
 refused=/run/$name.refused
 
+. image-content.sh
+
+# Before Compose makes a container that may get the key.
+holdImage() { hold_image "$(sed -n "s/^ *image: *[\"']\{0,1\}\([^\"' ]*\).*/\1/p" "$here/docker-compose.yml" | head -n 1)"; }
+
 compose() {
   if docker compose version >/dev/null 2>&1; then set -- docker compose "$@"; else set -- docker-compose "$@"; fi
   timeout "${limit:-0}" "$@"
@@ -49,6 +54,7 @@ locked() { (flock 9 && "$@") 9< "$here"; }
 
 make() {
   if isMade "$@" && docker inspect "$member" >/dev/null 2>&1; then return 0; fi
+  holdImage || return 1
   rm -f "$here/made"
   # Compose v1 crashes on Docker 26 and later when it replaces a container.
   if ! docker compose version >/dev/null 2>&1; then
@@ -161,6 +167,7 @@ beside() {
 likeMember() {
   one=$1
   shift
+  holdImage || exit 1
   docker rm --force "$one" >/dev/null 2>&1 || :
   cd "$here"
   # Compose v1 links it to a running container of its project, and Docker refuses links on the host's network.
@@ -240,7 +247,8 @@ names() {
 # so this ends then, and the socket starts it again. A container that is down refuses.
 reach() {
   since=$(date +%s.%N)
-  at=$(docker inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}' "$1" 2>/dev/null | awk '{ print $1 }')
+  # Docker 29 prints `invalid IP` for none.
+  at=$(docker inspect --format '{{range .NetworkSettings.Networks}}{{println .IPAddress}}{{end}}' "$1" 2>/dev/null | awk '/^[0-9]/ { print; exit }')
   docker events --since "$since" --filter "container=$1" --filter event=start --filter event=die 2>/dev/null |
     { read -r line || sleep 1; kill $$; } &
   [ -n "$at" ] || exec "$proxy" 127.0.0.1:1

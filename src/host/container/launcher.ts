@@ -1,4 +1,4 @@
-import { shellFile } from '../../base/shell-files.ts'
+import { shellFile, withLibraries } from '../../base/shell-files.ts'
 
 /** The launcher's verbs for evha, which no node has. */
 export const launcherVerbs = {
@@ -55,4 +55,4 @@ export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/'
  * - With `EVHA_SIGNS_IN` any verb is the trial of a KMS: it has the member's credentials, and that directory.
  * - Everything else is a question to the program of the image.
  */
-export const launcherText = () => shellFile('launcher.sh')
+export const launcherText = () => withLibraries(shellFile('launcher.sh'))

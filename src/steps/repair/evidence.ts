@@ -1,9 +1,11 @@
 import { blocked } from '../../base/errors.ts'
 import { findCluster } from '../../cluster/found.ts'
+import { copiedImageRows } from '../../cluster/member/install-container.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { explainError } from '../../evnode/log/errors.ts'
 import { inspectResources } from '../../host/inspect.ts'
 import { raftMembers } from '../../host/members.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
 import { stuck } from '../../step/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../../step/step.ts'
@@ -53,6 +55,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
     const { says, cure, client, copyOn, restores, givesFiles } = next
     const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
     const others = othersOf(context).map((host) => host.spec.name)
+    const isBare = (await unitStateOn(context, member)).load !== 'loaded'
     return done({
       ...next,
       digest: boundDigest({
@@ -72,6 +75,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
           `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `make ${found.user} the owner of those files; ` : ''}${does[cure]}`,
         ],
         ...clientRows({ ...next, donorRows }, replayMsIn(context)),
+        ...(isBare ? await copiedImageRows(context, withoutMember(context).source) : []),
         ...room,
         ['the others', `${others.join(', ')} keep running; ${leadsInWords(leader)}, block ${head}`],
         ...(cure === 'start' && !restores ? [] : [['set aside', setAsideIn(context, next)] as const]),

@@ -3,6 +3,7 @@ import { usualDowntime } from '../../chain/downtime.ts'
 import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
+import { copiedImageRows } from '../../cluster/member/install-container.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { daTripsToLead, daTripsToStart } from '../../evnode/da.ts'
 import { raftMembers } from '../../host/members.ts'
@@ -63,6 +64,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
       evidence: [
         ['stay', `${stays.join(', ')}; ${leadsInWords(leader)}, block ${head}`],
         ['join', comes.length === 0 ? 'none' : comes.join(', ')],
+        ...(comes.length === 0 ? [] : await copiedImageRows(context, context.source)),
         ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
         [
           'the chain',

@@ -2,6 +2,7 @@
 
 import { duration } from '../../base/time-words.ts'
 import { pointless } from '../../cluster/found.ts'
+import { type ChosenImages, imageRow } from '../../cluster/member/version/choose-images.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import {
   clientChangeInWords,
@@ -28,8 +29,14 @@ function clientIn(context: Context, host: Host) {
   return clientOn(host, own)
 }
 
-export const installMemberClients = (context: Context): Promise<NewClients> =>
-  installClients(context, context.nodes, (host) => clientIn(context, host), askedOf(context).client)
+export const installMemberClients = (context: Context, images: ChosenImages): Promise<NewClients> =>
+  installClients(
+    context,
+    context.nodes,
+    (host) => clientIn(context, host),
+    askedOf(context).client,
+    images.client,
+  )
 
 /** Throws when new rules would apply before the last member has them. */
 export function clientRows(context: Context, head: number): GateEvidence['evidence'] {
@@ -44,7 +51,11 @@ export function clientRows(context: Context, head: number): GateEvidence['eviden
       `the new chain spec applies ${spec.inMs > 0 ? `in ${duration(spec.inMs)}` : 'at once'}, before every member would have it: ${early.join('. ')}`,
       `\`evha abort\` ends this restart; then give each of these keys a time or an activation height that is more than ${duration(neededMs)} away, or add --together`,
     )
-  return [['clients', clientChangeInWords(client)], ...specRows(spec, context.runbook.traffic.fullNodes)]
+  return [
+    ...imageRow('client image', client.image, fact(context, 'layNew').images?.client),
+    ['clients', clientChangeInWords(client)],
+    ...specRows(spec, context.runbook.traffic.fullNodes),
+  ]
 }
 
 /** The files are in place already. */

@@ -3,6 +3,7 @@ import { listTrials, proveStarts, withStarts } from '../../check/preflight/start
 import { daEvidence } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
+import { imageRow } from '../../cluster/member/version/choose-images.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { unprovedAmong } from '../../cluster/prove-hold.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
@@ -139,12 +140,12 @@ const trialRow = (which: string) =>
 
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {
   const { binary, image } = askedOf(context)
-  const { diff } = fact(context, 'layNew')
+  const { diff, images } = fact(context, 'layNew')
   const secrets = new Set(Object.values(fact(context, 'check').keyFiles ?? {}).map(([, path]) => path))
   const lines = [...new Set(Object.values(diff).flat())]
   return [
     ...(binary === undefined ? [] : [['binary', newBinaryWords(binary, context)] as const]),
-    ...(image === undefined ? [] : [['image', image] as const]),
+    ...imageRow('image', image, images?.node),
     ...[...secrets].map(
       (path) => ['passphrase', `${path} gets the new passphrase; the key stays the same`] as const,
     ),

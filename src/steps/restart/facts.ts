@@ -1,4 +1,5 @@
 import type { FoundCluster } from '../../cluster/found.ts'
+import type { ChosenImages } from '../../cluster/member/version/choose-images.ts'
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
 import type { Turn } from '../../cluster/turn.ts'
@@ -48,6 +49,7 @@ export interface RestartFacts {
   /** `keyFiles`: by node, when the passphrase changes. */
   check: FoundCluster & { readonly keyFiles?: Readonly<Record<string, KeyFiles>> }
   layNew: NewClients & {
+    readonly images?: ChosenImages
     /** The nodes get new files with the restart. */
     readonly isNew: boolean
     /** Changed lines of each node's evnode.yaml; absent when nothing changes. */

@@ -4,6 +4,7 @@ import { type DaContext, ownRoute } from '../../chain/da/route.ts'
 import { changedDa } from '../../chain/da/runbook-route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { pointless } from '../../cluster/found.ts'
+import { type ChosenImages, chooseImages } from '../../cluster/member/version/choose-images.ts'
 import {
   again,
   installBinary,
@@ -88,7 +89,8 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const { binary, image, config, passphraseFile, client } = askedOf(context)
     const isAsked = (binary ?? image ?? config ?? passphraseFile ?? client) !== undefined
     const hosts = askedNodes(context)
-    const builds = isAsked ? await installBuilds(context) : {}
+    const images = await chooseImages(context, askedOf(context))
+    const builds = isAsked ? await installBuilds(context, images) : {}
     const daPolls = await onEach(hosts, (host) => willPoll(context, host, builds[host.spec.name]))
     const da = await onEach(hosts, (host) => changedDa(context, host, { polls: daPolls[host.spec.name] }))
     if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
@@ -110,7 +112,8 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       daPolls,
       ...(isOnlyPolling ? { isOnlyPolling } : {}),
       ...(units.length === 0 ? {} : { units }),
-      ...(await installMemberClients(context)),
+      ...((image ?? client?.image) === undefined ? {} : { images }),
+      ...(await installMemberClients(context, images)),
     }
   },
   verify: (_context, measured) =>
@@ -142,7 +145,10 @@ export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<s
 const isEmpty = (settings: ConfigChanges) => Object.keys(settings).length === 0
 
 /** Installs the new binary or image, and returns it by node. It comes first, because the DA address must fit the build. */
-async function installBuilds(context: StepContext<RestartFacts>): Promise<Record<string, Build | null>> {
+async function installBuilds(
+  context: StepContext<RestartFacts>,
+  images: ChosenImages,
+): Promise<Record<string, Build | null>> {
   const { binary, image } = askedOf(context)
   const content = binary === undefined ? null : await readAskedBinary(context, binary)
   const contained = await takersOfImage(context)
@@ -150,7 +156,10 @@ async function installBuilds(context: StepContext<RestartFacts>): Promise<Record
     await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
     return content === null || contained.includes(host) ? null : installBinary(context, host, content)
   })
-  return { ...binaries, ...(image === undefined ? {} : await installImages(context, contained, image)) }
+  return {
+    ...binaries,
+    ...(image === undefined ? {} : await installImages(context, contained, image, images)),
+  }
 }
 
 /** Whether a node is to poll DA after its restart. Without a new build it keeps the present one. */
@@ -171,25 +180,19 @@ async function willPoll(context: DaContext, host: Host, build?: Build | null): P
   )
 }
 
-/** A tag may name another content on each host. */
 async function installImages(
   context: StepContext<RestartFacts>,
   hosts: readonly Host[],
   image: string,
+  { node }: ChosenImages,
 ): Promise<Record<string, Build>> {
   const images = await onEach(hosts, async (host) => {
-    const installed = await installImage(context, host, image)
+    const installed = await installImage(context, host, image, node)
     refuseUnfit(context, host, installed, 'image')
     return installed
   })
   if (context.dryRun) return {}
-  const all = Object.entries(images)
-  if (new Set(all.map(([, { sha256 }]) => sha256)).size > 1)
-    throw pointless(
-      `${image} is not the same on every host: ${all.map(([name, { sha256 }]) => `${name} ${sha256.slice(0, 12)}`).join(', ')}`,
-      again('an image that every host has with the same content, or with its @sha256: digest'),
-    )
-  if (all.every(([, { isRunning }]) => isRunning))
+  if (Object.values(images).every(({ isRunning }) => isRunning))
     context.tell(`every member in a container already runs ${image}`)
   return images
 }

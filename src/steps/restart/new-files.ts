@@ -7,6 +7,8 @@ import {
   pathsOf,
   swapFiles,
 } from '../../cluster/member/version/swap.ts'
+import { holdImages } from '../../host/container/image.ts'
+import { fileExists } from '../../host/files/swap.ts'
 import { configPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk } from '../../step/run-command.ts'
@@ -33,6 +35,17 @@ export const newFiles = (spec: NodeSpec, facts: Facts): readonly NewFile[] => [
 
 export const putInPlace = (spec: NodeSpec, facts: Facts, files: 'new' | 'old'): Command =>
   swapFiles(`put the ${files} files in place`, spec, newFiles(spec, facts), files, 'stay')
+
+/** A member that takes --binary has no image of the node. */
+export async function holdNewImages(context: StepContext<RestartFacts>, host: Host): Promise<void> {
+  const { images, clients } = context.facts.layNew ?? {}
+  const isContained =
+    images?.node !== undefined && (await fileExists(context, host, newCompose(host.spec).live))
+  await holdImages(context, host, [
+    isContained ? images.node?.image : undefined,
+    clients?.[host.spec.name]?.newImage?.image,
+  ])
+}
 
 /** Restarts a member with its new files, which leave the old ones beside them, or with the old ones. Safe to repeat. */
 export async function restartWith(

@@ -8,7 +8,7 @@ import { orNull, runOk, stuck, whyIn } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
-import { rebootWithNew, restartWith, stoppingOf } from './new-files.ts'
+import { holdNewImages, rebootWithNew, restartWith, stoppingOf } from './new-files.ts'
 import { hasRebooted } from './reboot.ts'
 
 export const restartNode: Step<'restartNode', RestartFacts> = {
@@ -33,6 +33,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   apply: async (context) => {
     const host = nodeAtTurn(context)
     const { binary, image } = askedOf(context)
+    await holdNewImages(context, host)
     // The guard of an earlier evha cannot try a build.
     if ((binary ?? image) !== undefined && (await guardDrift(context, host)) !== null)
       await guardIfPossible(context, host)

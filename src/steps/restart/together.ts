@@ -41,7 +41,7 @@ import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { restartMemberClient, seeMemberClient } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
-import { putInPlace, stoppingOf } from './new-files.ts'
+import { holdNewImages, putInPlace, stoppingOf } from './new-files.ts'
 import { refusing } from './verify-rejoin.ts'
 
 type Context = StepContext<RestartFacts>
@@ -84,6 +84,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   },
   apply: (context) =>
     withoutIntake(context, stoppingOf(context, context.nodes), async () => {
+      await onEach(context.nodes, (host) => holdNewImages(context, host))
       const seen = await probeMembers(context, context.nodes)
       const leader = seen.find(({ isLeader }) => isLeader)?.host
       if (leader === undefined || !seen.every(isIn))

@@ -12,6 +12,7 @@ import {
 } from '../../evm/upgrade/restart-client.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
+import { holdImages } from '../../host/container/image.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
@@ -64,7 +65,7 @@ async function whyNotChanged(context: UpgradeContext, host: Host): Promise<strin
   const [how, asked] = [restartOf(context, host), askedOf(context).client]
   if (how === null || asked === undefined) return ''
   if (host === context.source) {
-    const lacks = context.dryRun ? undefined : await notApplied(context, host, how.client, asked)
+    const lacks = context.dryRun ? undefined : await notApplied(context, host, how, asked)
     return lacks === undefined
       ? ''
       : `${host.spec.name}: the change ${lacks} has no effect on its execution client`
@@ -74,6 +75,7 @@ async function whyNotChanged(context: UpgradeContext, host: Host): Promise<strin
     await runOk(context, host, swapFiles(says, host.spec, clientFiles(context, host), files, 'stay'))
     await restartClient(context, host, how)
   }
+  await holdImages(context, host, [how.own.newImage?.image])
   await restartWith('new')
   try {
     await seeNewClient(context, host, how, asked)

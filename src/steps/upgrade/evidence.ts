@@ -2,6 +2,7 @@ import { duration } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
 import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
+import { imageRow } from '../../cluster/member/version/choose-images.ts'
 import { clientChangeInWords, specForecast } from '../../cluster/member/version/install-clients.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { specRows } from '../../evm/upgrade/spec-rows.ts'
@@ -89,6 +90,7 @@ async function clientRows(context: UpgradeContext): Promise<Rows> {
   const head = (await heightOf(context, context.source)) ?? checked.height
   const spec = specForecast(fact(context, 'installVersion'), { nowMs: context.now(), head, blockTimeMs })
   return [
+    ...imageRow('client image', client.image, fact(context, 'installVersion').images?.client),
     ['clients', clientChangeInWords(client)],
     ['order', [context.source.spec.name, ...clientPeers].join(', ')],
     ...specRows(spec, context.runbook.traffic.fullNodes),
@@ -117,7 +119,8 @@ async function imageRows(context: UpgradeContext, image: string): Promise<Rows> 
   )
   refuseBlocked(found)
   return [
-    ['image', `${image}, in a container of evha on the host's network; your compose file stays as it is`],
+    ...imageRow('image', image, fact(context, 'installVersion').images?.node),
+    ['', "in a container of evha on the host's network; your compose file stays as it is"],
     ...found.map(({ what, cure }) => ['warning', `${what}; ${cure}`] as const),
     ...(await neighbourRows(context, source)),
   ]

@@ -1,3 +1,4 @@
+import type { ChosenImages } from '../../cluster/member/version/choose-images.ts'
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
 import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
@@ -19,6 +20,7 @@ export interface UpgradeFacts {
   }
   /** `image`: its pinned name, and the node's program in it. */
   installVersion: NewClients & {
+    readonly images?: ChosenImages
     readonly image: { readonly pinned: string; readonly program: string } | null
   }
   tryVersion: { readonly height: number; readonly openMs: number }

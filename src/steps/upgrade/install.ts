@@ -1,4 +1,5 @@
 import { pointless } from '../../cluster/found.ts'
+import { type ChosenImages, chooseImages } from '../../cluster/member/version/choose-images.ts'
 import {
   again,
   installBinary,
@@ -36,7 +37,8 @@ export const installVersion: Step<'installVersion', UpgradeFacts> = {
     ]
   },
   apply: async (context) => {
-    const image = hasNewNode(context) ? await installNode(context) : null
+    const images = await chooseImages(context, askedOf(context), context.peers)
+    const image = hasNewNode(context) ? await installNode(context, images) : null
     const { clientPeers = [] } = fact(context, 'check')
     const hosts = [context.source, ...context.peers.filter(({ spec }) => clientPeers.includes(spec.name))]
     const clientIn = (host: Host) => {
@@ -44,7 +46,11 @@ export const installVersion: Step<'installVersion', UpgradeFacts> = {
       if (client === null) throw new Error('the check refuses a sequencer without a client')
       return client
     }
-    return { image, ...(await installClients(context, hosts, clientIn, askedOf(context).client)) }
+    return {
+      image,
+      images,
+      ...(await installClients(context, hosts, clientIn, askedOf(context).client, images.client)),
+    }
   },
   verify: (_context, measured) =>
     Promise.resolve(
@@ -54,7 +60,10 @@ export const installVersion: Step<'installVersion', UpgradeFacts> = {
     ),
 }
 
-async function installNode(context: UpgradeContext): Promise<UpgradeFacts['installVersion']['image']> {
+async function installNode(
+  context: UpgradeContext,
+  { node }: ChosenImages,
+): Promise<UpgradeFacts['installVersion']['image']> {
   const { binary, image = '' } = askedOf(context)
   const { source } = context
   await onEach(takersIn(context), (host) => runOk(context, host, forgetOld([versionFile(context, host)])))
@@ -65,7 +74,7 @@ async function installNode(context: UpgradeContext): Promise<UpgradeFacts['insta
   }
   await updateLauncher(context, source)
   await runOk(context, source, makeMember(source.spec.binary))
-  const installed = await installImage(context, source, image)
+  const installed = await installImage(context, source, image, node)
   refuseUnfit(context, source, installed, 'image')
   if (installed.isRunning && !context.dryRun)
     throw pointless(`${source.spec.name} runs the content of ${image} already`, again('another image'))

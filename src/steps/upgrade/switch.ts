@@ -8,6 +8,7 @@ import { again } from '../../cluster/member/version/install-binary.ts'
 import { readLastFatalError } from '../../cluster/members.ts'
 import { clientStartMaxMs, lastErrorOf } from '../../evm/upgrade/restart-client.ts'
 import { binaryOn } from '../../host/binary.ts'
+import { holdImages } from '../../host/container/image.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
@@ -69,6 +70,8 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     } as const
     // A version that makes no block must accept no transaction. A lazy chain needs one to make its block soon.
     const held = pace.lazyIntervalMs === undefined ? ['switching', 'trying', 'returning'] : ['switching']
+    const { image, clients } = fact(context, 'installVersion')
+    await holdImages(context, source, [image?.pinned, clients?.[source.spec.name]?.newImage?.image])
     await installSwitch(context)
     const switchOver = async () => {
       const height = await heightOf(context, source)

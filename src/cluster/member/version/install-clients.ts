@@ -7,6 +7,7 @@ import { type ChainNow, forecast, type SpecForecast } from '../../../evm/upgrade
 import { flattened, type Settings } from '../../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { objectOr } from '../../../evnode/json.ts'
+import type { ImageOnHost } from '../../../host/container/image.ts'
 import { onEach } from '../../../step/run-command.ts'
 import type { Host, StepContext } from '../../../step/step.ts'
 import { type AskedVersion, readAskedBinary } from './install-binary.ts'
@@ -28,13 +29,14 @@ export async function installClients(
   hosts: readonly Host[],
   clientOf: (host: Host) => ExecutionClient,
   asked: AskedClient | undefined,
+  found: ImageOnHost | undefined,
 ): Promise<NewClients> {
   if (asked === undefined) return {}
   const [binary, spec] = await Promise.all(
     [asked.binary, asked.spec].map((file) => file && readAskedBinary(context, file)),
   )
   const clients = await onEach(hosts, (host) =>
-    installNewClient(context, host, clientOf(host), { ...asked, binary, spec }),
+    installNewClient(context, host, clientOf(host), { ...asked, binary, spec }, found),
   )
   return spec === undefined
     ? { clients }
@@ -48,10 +50,9 @@ export const specForecast = ({ clients = {}, rules = {} }: NewClients, chain: Ch
     chain,
   )
 
-export const clientChangeInWords = ({ binary, image, flags }: AskedClient): string =>
+export const clientChangeInWords = ({ binary, flags }: AskedClient): string =>
   [
     ...(binary === undefined ? [] : [`${binary.path} (sha256 ${binary.sha256.slice(0, 12)}…)`]),
-    ...(image === undefined ? [] : [image]),
     ...flags.map((flag) => (flag.endsWith('=') ? `without --${flag.slice(0, -1)}` : `--${flag}`)),
     `each restarts after its node has stopped, and gets its old files if it ends, or does not answer within ${duration(clientStartMaxMs)}`,
   ].join('; ')

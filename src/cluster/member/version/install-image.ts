@@ -3,7 +3,7 @@ import { blocked } from '../../../base/errors.ts'
 import { Secret } from '../../../base/secret.ts'
 import { type Binary, readBinary } from '../../../host/binary.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
-import { shareImage } from '../../../host/container/image.ts'
+import { type ImageOnHost, shareImage } from '../../../host/container/image.ts'
 import { containerFiles, memberContainer } from '../../../host/container/launcher.ts'
 import { readSecretFile } from '../../../host/files/files.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
@@ -12,10 +12,11 @@ import { labelledLines } from '../../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { runOk, stuck } from '../../../step/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
+import { updateLauncher } from '../../single/container.ts'
 import { newCompose } from './swap.ts'
 
-/** For an image of some GB over a slow link. */
-const pullTimeoutMs = 1_800_000
+/** The first start of an image of some GB unpacks it. */
+const tryTimeoutMs = 600_000
 
 /** An image on one host. Its `sha256` is that of its content. */
 export interface NewImage extends Binary {
@@ -27,7 +28,12 @@ export interface NewImage extends Binary {
 }
 
 /** Installs a compose file with another image beside the member's, once the host has the image and its program runs. */
-export async function installImage(context: StepContext, host: Host, image: string): Promise<NewImage> {
+export async function installImage(
+  context: StepContext,
+  host: Host,
+  name: string,
+  found: ImageOnHost | undefined,
+): Promise<NewImage> {
   const { spec } = host
   const { compose, wanted } = containerFiles(containerDir(spec))
   if (!(await fileExists(context, host, compose)))
@@ -35,10 +41,11 @@ export async function installImage(context: StepContext, host: Host, image: stri
       `${spec.name}: its node does not run in a container under a unit of evha`,
       'give it a new build with --binary; keep --image beside it for the nodes in containers',
     )
-  await shareImage(context, host, image)
-  const answer = await runOk(context, host, tryImage(host, image))
+  if (found !== undefined) await shareImage(context, host, found)
+  const pinned = found?.image ?? name
+  await updateLauncher(context, host)
+  const answer = await runOk(context, host, tryImage(host, pinned))
   const value = labelledLines(answer)
-  const pinned = value('pinned') || image
   const text = withImage(await runOk(context, host, readSecretFile(compose)), pinned)
   // The swap gives it the mode of the present file.
   await installInOrder(context, host, [
@@ -70,17 +77,17 @@ export const compareImage = (spec: NodeSpec) =>
     'see which image the member runs',
     script(
       `. image-content.sh
-[ ! -e "$2" ] || [ "$(image_content "$(docker inspect --format '{{.Image}}' "$1")")" = "$(cat "$2")" ] || echo differs`,
+[ ! -e "$2" ] || has_content "$(docker inspect --format '{{.Image}}' "$1")" "$(cat "$2")" || echo differs`,
       memberContainer(containerDir(spec)),
       containerFiles(containerDir(spec)).wanted,
     ),
   )
 
-const tryImage = ({ spec }: Host, image: string) =>
+const tryImage = ({ spec }: Host, pinned: string) =>
   changes(
-    `see that ${image} runs there`,
-    sh('try-image.sh', { image, member: memberContainer(containerDir(spec)) }),
-    { timeoutMs: pullTimeoutMs },
+    `see that ${pinned} runs there`,
+    sh('try-image.sh', { pinned, member: memberContainer(containerDir(spec)) }),
+    { timeoutMs: tryTimeoutMs },
   )
 
 /** The compose file is the operator's, so only the image in it changes. */

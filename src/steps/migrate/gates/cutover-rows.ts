@@ -2,6 +2,7 @@ import { sizeInWords } from '../../../base/byte-words.ts'
 import { windowRow } from '../../../base/names.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { lossRows } from '../../../check/host-loss.ts'
+import { copiedImageRows } from '../../../cluster/member/install-container.ts'
 import { kmsInWords } from '../../../cluster/member/trial/signing.ts'
 import type { PoolsFact } from '../../../evm/mesh/facts.ts'
 import { distancesInWords } from '../../../evm/warm-up/distances.ts'
@@ -41,6 +42,7 @@ export async function cutoverRows(
       ? []
       : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
     ...(await predictedPaceRows(context)),
+    ...(await copiedImageRows(context, source)),
     ...kmsRows(context),
     ...routeRows(context),
     ...notes.map((one) => ['no route', one] as const),
