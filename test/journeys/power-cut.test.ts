@@ -291,15 +291,22 @@ journey(
     })
 
     stage(
-      "a pause of DA refuses the node's user, and leaves no rule after a reload of systemd or a kill",
+      "a pause of DA refuses the node's user, and leaves no rule after a reload of systemd, a kill or a failure of iptables",
       async (hosts) => {
         const leader = await leaderOf(hosts)
         const spec = specOf(hosts, leader)
         const rules = async () => (await did(hosts, leader, 'iptables-legacy-save')).stdout
         const kill = `systemctl kill -s KILL 'evha-*-da-stop.service'`
-        for (const end of [() => did(hosts, leader, kill), () => didCommand(hosts, leader, resumeDa(spec))]) {
+        const failing = '/usr/local/sbin/iptables-legacy'
+        const failsOnce = `printf '#!/bin/sh\\ncase "$*" in *-X*da-stop-I) rm $0; exit 4 ;; *da-stop*) exit 4 ;; esac\\nexec /usr/sbin/iptables-legacy "$@"\\n' > ${failing}.new
+          chmod +x ${failing}.new && mv ${failing}.new ${failing} && ${kill}`
+        for (const end of [
+          () => did(hosts, leader, failsOnce),
+          () => didCommand(hosts, leader, resumeDa(spec)),
+        ]) {
           await didCommand(hosts, leader, pauseDa(spec))
           expect(await rules()).toMatch(/-da-stop-O .*--dport 7980 .*REJECT/)
+          expect(await rules()).toMatch(/-da-stop-O -m time --datestart .*RETURN/)
           await did(hosts, leader, 'systemctl daemon-reload')
           await end()
           await until('the end of the pause', async () => !(await rules()).includes('-da-stop') || undefined)

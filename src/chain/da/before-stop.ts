@@ -135,8 +135,11 @@ export async function pauseSubmissions(
   return { atMs: context.now(), lastly: { timeoutMs: 0, look: () => Promise.resolve(true) } }
 }
 
-/** The producers that this process has paused. */
-const pausedHosts = new WeakSet<Host['remote']>()
+/** The producers that this process has paused, and until when it relies on that. */
+const pausedHosts = new WeakMap<Host['remote'], number>()
+
+export const isPaused = (context: CommonContext, { remote }: Host): boolean =>
+  context.now() < (pausedHosts.get(remote) ?? 0)
 
 /** Ends the pause of a producer that does not stop after all. It never fails, because the pause ends anyway. */
 export async function resumeSubmissions(context: CommonContext, producer: Host): Promise<void> {
@@ -179,6 +182,8 @@ export async function pauseAtRest(
   const submissions = new Submissions(context, producer, config)
   const timeoutMs = restWithinDaBlocks * config.daBlockTimeMs
   const missed = () => withoutRest(context, producer, timeoutMs)
+  const submitted = () => counterOf(context, producer, counterKeys.submitted)
+  let submittedAtPause: number | null = null
   async function pause(): Promise<DaPause> {
     const rest = await until(
       context,
@@ -192,7 +197,8 @@ export async function pauseAtRest(
     const atMs = context.now()
     const paused = await orNull(context, () => runCommand(context, producer, pauseDa(producer.spec)))
     if (paused?.exitCode !== 0) return { atMs: null }
-    pausedHosts.add(producer.remote)
+    pausedHosts.set(producer.remote, atMs + pauseLastsMs)
+    submittedAtPause = await submitted()
     if (rest === null) missed()
     if (!hasFollowers) return { atMs }
     await context.sleep(config.daBlockTimeMs + readsMs)
@@ -200,8 +206,15 @@ export async function pauseAtRest(
     return { atMs }
   }
   const { atMs } = earlier ?? (await pause())
+  /** The node may have a way to DA that the host does not know, or a firewall's reload may have removed the rules. */
+  async function holds(): Promise<boolean> {
+    if (atMs === null || context.now() >= atMs + pauseLastsMs) return false
+    if (submittedAtPause === null || ((await submitted()) ?? 0) <= submittedAtPause) return true
+    pausedHosts.set(producer.remote, 0)
+    return false
+  }
   const look = async () =>
-    (atMs !== null && context.now() < atMs + pauseLastsMs) ||
+    (await holds()) ||
     !(await submissions.isAtRisk()) ||
     ((!hasFollowers || submissions.isKnownToFollowers) && (await submissions.rests())) ||
     null

@@ -9,26 +9,13 @@
 #   holdsUsers the proxies' check of this member fails, so they hold requests
 #   isCutOff   no other member's request arrives
 #   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
+. guard-iptables.sh
 . guard-raft-port.sh
 
-chain=evha-$(printf %s "$unit" | cksum | cut -d ' ' -f 1)
-families=iptables
-[ ! -e /proc/net/if_inet6 ] || families='iptables ip6tables'
 sender=$raftHost:$raftPort
 [[ $raftHost != *:* ]] || sender="[$raftHost]:$raftPort"
 has='-m string --algo kmp --hex-string'
 begins='-m string --algo kmp --to 200 --hex-string'
-reset='-j REJECT --reject-with tcp-reset'
-
-# nft neither lists nor flushes the legacy tables. It would list a string match in a form that it cannot load.
-choose_backend() {
-  local family
-  backend=-legacy
-  for family in $families; do "$family-legacy" -w 5 -t raw -S OUTPUT > /dev/null 2>&1 || backend=''; done
-}
-
-# is_of FAMILY ADDRESS
-is_of() { if [ "$1" = iptables ]; then [[ $2 =~ ^([0-9]{1,3}\.){3}[0-9]{1,3}$ ]]; else [[ $2 =~ ^[0-9a-fA-F]*:[0-9a-fA-F:]+$ ]]; fi; }
 
 rule() { printf -- '-A %s -p tcp %s\n' "$chain" "$1"; }
 

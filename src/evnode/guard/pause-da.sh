@@ -5,7 +5,6 @@ set -u
 task=$1 unit=$2 binary=$3 home=$4 raftHost=$5 raftPort=$6 volatile=$7
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-settings.sh
-. guard-filter.sh
 . guard-pause-da.sh
 pauseName+=-stop
 [ "$task" = begin ] || { rm -f "$volatile/prepared"; end_da_pause; exit; }

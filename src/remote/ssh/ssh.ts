@@ -21,7 +21,7 @@ import { tunnels } from './tunnel.ts'
 export type { SshLimits, SshTarget } from './target.ts'
 
 /** Every SSH server must accept packets of 35000 bytes (RFC 4253, 6.1); base64 and the launcher need some of them. */
-const commandBytesMax = 24_000
+export const commandBytesMax = 24_000
 
 /**
  * A host over SSH. It connects at the first use and again after a lost link, and checks the host key every time.

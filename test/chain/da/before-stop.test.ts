@@ -4,6 +4,7 @@ import { withLibraries } from '../../../src/base/shell-files.ts'
 import {
   awaitMoment,
   type DaPause,
+  isPaused,
   pauseAtRest,
   pauseLastsMs,
   resumingOnFailure,
@@ -22,18 +23,25 @@ function producer(
   takesMs = 7_000,
   /** After so much of the pause a follower has included what was submitted. */
   readsMs = 0,
+  /** The node has a way to DA that the pause misses. */
+  leaks = false,
 ) {
   let nowMs = beginMs
   let pausedAtMs = Number.NaN
   const cycleMs = takesMs + daBatchMs
   const ok = <T>(value: T) => Promise.resolve({ kind: 'ok', value })
   const confirmedAt = (ms: number) => Math.floor((Math.floor((ms - takesMs) / cycleMs) * cycleMs) / 1_000)
+  const holds = () => !leaks && (pause as { exitCode?: number }).exitCode !== 1 && nowMs >= pausedAtMs
   const rpc = {
     state: () => ok({ lastBlockHeight: Math.floor(nowMs / 1_000) }),
     block: (height: number) => ok({ transactionCount, header: { timeNs: `${height}000000000` } }),
     counter: (key: string) => {
       if (key === counterKeys.included) return ok(nowMs < pausedAtMs + readsMs ? 0 : confirmedAt(nowMs))
-      return ok(key === counterKeys.submitted ? confirmedAt(nowMs) : Math.floor(beginMs / 1_000) - 3)
+      return ok(
+        key === counterKeys.submitted
+          ? confirmedAt(holds() ? pausedAtMs : nowMs)
+          : Math.floor(beginMs / 1_000) - 3,
+      )
     },
   }
   const tasks: unknown[] = []
@@ -61,6 +69,7 @@ function producer(
     tasks,
     pause: (earlier?: DaPause) => pauseAtRest(context, host, config, true, earlier),
     pausedAtMs: () => pausedAtMs,
+    isPaused: () => isPaused(context, host),
     /** No header is under way now or in the next second. */
     restsAt: (ms: number) => ms % cycleMs >= takesMs && (ms % cycleMs) + 1_000 < cycleMs,
     isKnownToFollowers: () => confirmedAt(nowMs - 1_000) === confirmedAt(nowMs),
@@ -114,6 +123,15 @@ test('a host that cannot pause gets its stop in a rest that the followers know o
       true,
       true,
     ])
+  }
+})
+
+test.each([false, true])('a pause counts only while DA confirms nothing (it leaks: %s)', async (leaks) => {
+  for (const beginMs of moments) {
+    const node = producer(beginMs, 6_000, 3, {}, 7_000, 15_000, leaks)
+    await awaitMoment(node.context, (await node.pause()).lastly)
+    expect(node.isPaused()).toBe(!leaks)
+    if (leaks) expect(node.restsAt(node.context.now()), `from ${beginMs}`).toBe(true)
   }
 })
 

@@ -14,7 +14,7 @@ function serve(socket) {
   accepted.push(socket.on('error', () => undefined))
   socket.on('data', (bytes) => (String(bytes).startsWith('GET') ? socket.end() : daHas.push(String(bytes))))
 }
-for (const own of [7_980, 3_128]) await once(createServer(serve).listen(own, '0.0.0.0'), 'listening')
+for (const own of [7_980, 3_128]) await once(createServer(serve).listen(own), 'listening')
 
 async function connectAs(user) {
   process.seteuid(user)
