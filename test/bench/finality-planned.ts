@@ -1,5 +1,6 @@
 // Planned stops of the producer while data is late. None may put a header on DA twice before its data.
 
+import { withoutPause } from '../hosts/without-pause.ts'
 import { headOf, leaderOf } from '../site/blocks.ts'
 import { goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
 import { dataLateMs, fullNode, type Scene } from './finality-scene.ts'
@@ -38,7 +39,14 @@ export async function thereAndBackAndThere(scene: Scene): Promise<void> {
   await da.set({ dataLateMs })
   await stops(scene, 'migration', hosts.names, () => migrates(hosts, 'migrate RUNBOOK', toFinishGate))
   await stops(scene, 'rollback', ['node-1'], () => goesAlone(hosts, 'rollback', 'rollback'))
-  await stops(scene, 'second-migration', hosts.names, () => migrates(hosts))
+  await stops(scene, 'second-migration', hosts.names, () => migrates(hosts, 'migrate RUNBOOK', toFinishGate))
+  // The source reads the last submissions only after the stop.
+  await withoutPause(hosts, async () => {
+    await da.set({ readLateMs: 4_000 })
+    await stops(scene, 'rollback-without-pause', ['node-1'], () => goesAlone(hosts, 'rollback', 'rollback'))
+    await da.set({ readLateMs: 0 })
+  })
+  await stops(scene, 'third-migration', hosts.names, () => migrates(hosts))
 }
 
 export async function changeLeaders(scene: Scene, count: number): Promise<void> {

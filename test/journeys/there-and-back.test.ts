@@ -10,7 +10,8 @@ import { filesOf } from '../hosts/files.ts'
 import { addressOf, type Hosts, homeOf, type Started } from '../hosts/hosts.ts'
 import { expectAborted, expectFinished, expectReturned, expectRolledBack } from '../hosts/promised.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
-import { leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
+import { withoutPause } from '../hosts/without-pause.ts'
+import { includesHead, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import {
   check,
@@ -199,22 +200,33 @@ journey(
       await makesBlocks(hosts)
     })
 
-    stage('a rollback leaves one sequencer, and a boot starts no member', async (hosts) => {
-      const before = (await runs(hosts, 0, 'report')).users ?? expect.fail()
-      await witnessed(hosts, () => goesAlone(hosts, 'rollback', 'rollback'))
-      const { outcome, users, pace } = await runs(hosts, 0, 'report')
-      expect(outcome).toBe('rolledBack')
-      expect(users?.held).toBeGreaterThan(before.held)
-      // A user's wait lasts until the block, and so is a little longer than the proxy's.
-      expect((users?.longestWaitMs ?? 0) / longestMs).toSatisfy((share: number) => share > 0.5 && share < 1.2)
-      const [from = 0, to = 0] = await Promise.all([2, 22].map((height) => timeOf(hosts, height)))
-      expect((pace?.beforeMs ?? 0) / ((to - from) / 20)).toBeCloseTo(1, 0)
-      expectRolledBack(hosts, files)
-      await hosts.fault('kill', 'node-2')
-      await hosts.fault('boot', 'node-2')
-      expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
-      await submitsHead(hosts, 'node-1')
-    })
+    stage(
+      'a rollback without a pause leaves one sequencer with finality, and a boot starts no member',
+      async (hosts) => {
+        const before = (await runs(hosts, 0, 'report')).users ?? expect.fail()
+        await withoutPause(hosts, async () => {
+          await includesHead(hosts)
+          await witnessed(hosts, () => goesAlone(hosts, 'rollback', 'rollback'))
+        })
+        // Whether the source had read the last submission is chance, so its store must not count.
+        const journal = readFileSync(join(findRun(hosts.stateDir).dir, 'journal.jsonl'), 'utf8')
+        expect(journal).toMatch(/"readDa":\["node-[2-5]"\].*"best":"node-[2-5]"/s)
+        const { outcome, users, pace } = await runs(hosts, 0, 'report')
+        expect(outcome).toBe('rolledBack')
+        expect(users?.held).toBeGreaterThan(before.held)
+        // A user's wait lasts until the block, and so is a little longer than the proxy's.
+        expect((users?.longestWaitMs ?? 0) / longestMs).toSatisfy(
+          (share: number) => share > 0.5 && share < 1.2,
+        )
+        const [from = 0, to = 0] = await Promise.all([2, 22].map((height) => timeOf(hosts, height)))
+        expect((pace?.beforeMs ?? 0) / ((to - from) / 20)).toBeCloseTo(1, 0)
+        expectRolledBack(hosts, files)
+        await hosts.fault('kill', 'node-2')
+        await hosts.fault('boot', 'node-2')
+        expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
+        await includesHead(hosts, ['node-1'])
+      },
+    )
 
     stage('evha is killed after the commit: the hosts start the cluster by themselves', (hosts) =>
       witnessed(hosts, async () => {

@@ -44,24 +44,33 @@ export const signedBy = ({ host: { spec }, store, logged, raftLog }: NodeAnswers
   { height: raftLog ?? 0, by: `the Raft log of ${spec.name}` },
 ]
 
-/** Chooses the store from which to continue; the source's, if it is among the highest. */
+/**
+ * Chooses among the highest stores: one that keeps finality, and the source's before another, because it needs no copy.
+ * `readDa` names the former. Where that is unknown, the last leader's is the likeliest (keep-finality.ts).
+ */
 export function rankedBy(
   context: Pick<NodesContext, 'source'>,
   answers: readonly NodeAnswers[],
   signed: readonly Signed[],
   unseen: readonly Unseen[],
+  readDa: readonly string[] | null = [],
 ): Ranked {
   const heights = Object.fromEntries(
     answers.flatMap(({ host, store }) => (store === null ? [] : [[host.spec.name, store] as const])),
   )
   const highest = Math.max(...Object.values(heights))
-  const holders = answers.filter(({ store }) => store === highest)
+  const holders = answers
+    .filter(({ store }) => store === highest)
+    .toSorted((a, b) => Number(b.host === context.source) - Number(a.host === context.source))
   const top = signed.reduce((most, one) => (one.height > most.height ? one : most))
   const source = holders.find(({ host }) => host === context.source)
   // If the node that made the last block was killed, it has the next one pending and makes it again
   // (node.md: Path of a block).
   const ledLast = holders.toSorted((a, b) => (b.logged?.produced ?? 0) - (a.logged?.produced ?? 0))[0]
-  const best = top.height > highest ? ledLast : (source ?? ledLast)
+  const best =
+    top.height > highest || readDa === null
+      ? ledLast
+      : (holders.find(({ host }) => readDa.includes(host.spec.name)) ?? source ?? ledLast)
   if (best === undefined) return { ranked: null, unseen, above: null }
   const ranked = { heights, target: highest, best: best.host.spec.name }
   if (top.height <= highest) return { ranked, unseen, above: null }

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import type { Failure } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
 import type { Approval, Question } from '../../machine/context.ts'
@@ -12,6 +13,7 @@ import type { OpenRun } from '../state/open-run.ts'
 import type { Stop } from '../state/stop.ts'
 import { incidentRows, incidentsIn } from '../window/incidents.ts'
 import { budgetCounts, type WindowBudget } from '../window/window-budget.ts'
+import { withRunbook } from '../with-runbook.ts'
 import type { OperatorRequests } from './operator-requests.ts'
 import type { RunState } from './run-state.ts'
 import { mayConfirm } from './unanswered.ts'
@@ -73,7 +75,11 @@ export class Gates {
     const digest = at.view.context.evidence[at.gate] as string
     const weighed = at.view.context.facts[at.view.work as string] as GateEvidence
     const incidents = incidentRows(incidentsIn(this.#run.journal.records))
-    const gateEvidence = { ...weighed, evidence: [...weighed.evidence, ...incidents] }
+    const { runbook, stateDir } = this.#run
+    const rows = weighed.evidence.map(
+      ([name, text]) => [name, withRunbook(text, resolve(runbook.path), stateDir)] as const,
+    )
+    const gateEvidence = { ...weighed, evidence: [...rows, ...incidents] }
     const answered = await this.#answer(at, gateEvidence)
     // Another request takes precedence over the answer. This is checked again right before the answer counts.
     if (answered.isPreempted()) return null

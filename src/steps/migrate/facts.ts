@@ -169,7 +169,11 @@ export interface MigrationFacts {
       readonly highest: number
     }
   }
-  stopAll: { readonly unreached: readonly string[] }
+  stopAll: {
+    readonly unreached: readonly string[]
+    /** The members whose stores keep finality; absent when evha did not see the cluster before its stop. */
+    readonly readDa?: readonly string[]
+  }
   forbidRaft: { readonly forbidden: readonly string[] }
   rankStores: RankedStores
   weighUnseen: GateEvidence & {

@@ -34,12 +34,14 @@ export const stopAll: MigrationStep<'stopAll'> = {
       )
     return holdDown(context, 'first')
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const up: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {
       if (await isUnitUp(context, host)) up.push(host.spec.name)
     })
-    return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the node still runs`)
+    return up.length === 0
+      ? done({ ...measured, ...reached })
+      : notYet(`${up.join(', ')}: the node still runs`)
   },
   irreversible: noWayBack,
   keepsJournal: 'first',

@@ -15,11 +15,11 @@ import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import { holdAndSeal, runningFirst } from '../../../traffic/intake.ts'
-import type { MigrationContext } from '../facts.ts'
+import type { MigrationContext, MigrationFacts } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { filesOf } from '../tried-files.ts'
 import { armSwitch, inspectSwitch } from './dead-man-switch.ts'
-import { sourceLevelAtStop } from './source-reads-da.ts'
+import { finalityAmong } from './finality.ts'
 
 /** A node ends within seconds of its signal; one that does not is killed. */
 const stopTimeoutMs = 20_000
@@ -33,9 +33,9 @@ const killTimeoutMs = 10_000
 export async function holdDown(
   context: MigrationContext,
   when: 'first' | 'again' | 'ranked',
-): Promise<{ readonly unreached: readonly string[] }> {
+): Promise<MigrationFacts['stopAll']> {
   const kept = await armSwitchs(context, when === 'ranked' ? 1 : context.quorum)
-  await sealFirst(context, when === 'first')
+  const readDa = await sealFirst(context, when === 'first')
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
     const careful = (command: Command) =>
@@ -57,9 +57,9 @@ export async function holdDown(
     const unit = await unitStateOn(context, host)
     if (unit.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(spec.unit)))
   }
-  return when === 'ranked'
-    ? onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
-    : leaderFirst(context, context.nodes, holdOne)
+  if (when === 'ranked')
+    return onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
+  return { ...(await leaderFirst(context, context.nodes, holdOne)), ...(readDa && { readDa }) }
 }
 
 const restoreEdited = (context: MigrationContext, host: Host) =>
@@ -75,18 +75,20 @@ export async function keepDown(context: MigrationContext, stores?: 'ranked'): Pr
 }
 
 /** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
-async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<void> {
-  if (context.runbook.traffic.route === null && !isFirst) return
+async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<string[] | undefined> {
+  if (context.runbook.traffic.route === null && !isFirst) return undefined
   const heads = await Promise.all(context.nodes.map((host) => orSilent(() => heightOf(context, host))))
   const running = context.nodes.filter((_, k) => heads[k] !== null)
-  if (running.length === 0) return
+  if (running.length === 0) return undefined
+  const { readDa, ...wait } = isFirst ? await finalityAmong(context, running) : { readDa: undefined }
   await holdAndSeal(context, {
     who: runningFirst(running, context.nodes),
     pace: fact(context, 'check'),
     until: 'empty',
     insists: true,
-    ...(isFirst && running.includes(context.source) ? await sourceLevelAtStop(context, running) : {}),
+    ...wait,
   })
+  return readDa?.()
 }
 
 /** Hosts whose dead-man switch is armed now. Throws when so many may have gone on by themselves. */

@@ -41,7 +41,7 @@ export async function rankSigned(context: MigrationContext, daPatienceMs?: numbe
     ...raftLogsUnread(context, answers),
     ...('what' in da ? [da] : []),
   ]
-  return rankedBy(context, answers, signed, unseen)
+  return rankedBy(context, answers, signed, unseen, facts.stopAll?.readDa ?? null)
 }
 
 /**

@@ -11,9 +11,9 @@ import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
 import { membersOf } from '../members.ts'
+import { finalityRows } from './finality.ts'
 import { askStoppedStores, inspectAhead, type Ready } from './ready.ts'
 import { editRows, proveRollback } from './rollback-starts.ts'
-import { sourceReadsDa } from './source-reads-da.ts'
 
 export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
   name: 'weighRollback',
@@ -37,7 +37,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
     const { name } = context.source.spec
-    const readsDa = !ready.runs || da === null || (await sourceReadsDa(context))
+    const finality = await finalityRows(context, da)
     const heads = await Promise.all(
       context.nodes.map(async (host) => {
         const head = await orSilent(() => heightOf(context, host))
@@ -54,14 +54,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
         ['heads', heads.join(', ')],
         ...[...inTheWay, ...unseen].map(({ what }) => ['not seen', what] as const),
         ...daRow(ready),
-        ...(readsDa
-          ? []
-          : [
-              [
-                '',
-                `finality on ${name} is behind and does not catch up; it may stay stuck after the rollback`,
-              ] as const,
-            ]),
+        ...finality,
         ['the chain', `is down for about ${predictedDowntime(context, inspectedMs)}`],
         ...routeRows(context),
         ['sequencer', `${name} alone, from the store with the highest height that may have been signed`],

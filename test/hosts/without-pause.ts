@@ -1,0 +1,26 @@
+// A leader that cannot pause its submissions to DA.
+
+import { leaderOf, makesBlocks } from '../site/blocks.ts'
+import { did, onAll, until } from '../site/site.ts'
+import type { Hosts } from './hosts.ts'
+
+const wrapper = '/usr/local/sbin/iptables-legacy-restore'
+
+/** During `work` another member than node-1 leads, and iptables lacks the match `owner` on every host. */
+export async function withoutPause<T>(hosts: Hosts, work: () => Promise<T>): Promise<T> {
+  await until('another leader than node-1', async () => {
+    if ((await leaderOf(hosts)) !== 'node-1') return true
+    await did(hosts, 'node-1', 'systemctl restart ev-node')
+    return makesBlocks(hosts).then(() => undefined)
+  })
+  const program = `#!/bin/sh\\nsed "s/-m owner/-m missing/" | /usr/sbin/iptables-legacy-restore "$@"\\n`
+  await onAll(
+    hosts,
+    `printf '${program}' > ${wrapper}.new && chmod +x ${wrapper}.new && mv ${wrapper}.new ${wrapper}`,
+  )
+  try {
+    return await work()
+  } finally {
+    await onAll(hosts, `rm ${wrapper}`)
+  }
+}
