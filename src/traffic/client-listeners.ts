@@ -144,7 +144,7 @@ export async function clientFindings(
   const found = walletFindings(name, process, route.proxies.length)
   const why = 'the proxy refuses a WebSocket with status 503 while no follower takes it'
   if (!process.flags.has('--ws')) {
-    const what = 'WebSockets at the proxy do not work, because its execution client offers none'
+    const what = 'WebSockets at the proxy do not work through it, because its execution client offers none'
     const cure = 'if wallets need them: evha restart RUNBOOK --client-flag ws'
     return [...found, notes('traffic-port-closed', name, what, why, cure, 'its process has no --ws')]
   }
