@@ -23,7 +23,7 @@ const faultsInShell = [
 
 /** A watcher is not among them: it repairs only what a fault has broken. */
 const stopsNodes =
-  /\b(evha|main\.js) ((migrate|bootstrap|resume|abort|rollback|recover|restart|replace|repair|drill)\b|check\b.* --fix\b)/
+  /\b(evha|main\.js) ((migrate|bootstrap|resume|adopt|abort|rollback|recover|restart|replace|repair|drill)\b|check\b.* --fix\b)/
 
 /**
  * Judges the words after `script/hosts`. A slow or late DA is no fault, because a real one is like that on a good day.
