@@ -55,7 +55,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
     if (setUp === 'today') await onAll(hosts, dockerOutsideSudo)
     await inProject(
       hosts,
-      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#; s#command: start#& --kv-endpoint 0.0.0.0:9090#' docker-compose.yml && docker compose up -d
+      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#; s#command: start#& --kv-endpoint 0.0.0.0:9090#; /7676:7676/{p; s/7676/9090/g}' docker-compose.yml && docker compose up -d
       until docker logs ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
     )
     const key = await inProject(hosts, `docker exec ${stack.container} cat /root/.testapp/config/signer.json`)
