@@ -151,9 +151,11 @@ export function limitFindings(
     warns(
       'da-request-limit',
       name,
-      limit.webSocket ? `it submits by POST, and ${takes}` : `${takes}, and no WebSocket gets around that`,
+      limit.webSocket
+        ? `it submits by POST instead of a WebSocket, and ${takes}`
+        : `${takes}, and no WebSocket gets around that`,
       `the node submits up to ${sizeInWords(requestBytesMax)} at once; one submission that does not pass stops finality`,
-      limit.webSocket ? `${restart}; the member then submits over a WebSocket` : raise,
+      limit.webSocket ? restart : raise,
       seen,
     ),
   ]
