@@ -17,6 +17,7 @@ import {
   writeRunbook,
 } from '../hosts/compose-stack.ts'
 import type { Hosts } from '../hosts/hosts.ts'
+import { unlisted } from '../hosts/left-running.ts'
 import { build, choicesIn, expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -172,7 +173,8 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
       })
       const choices = choicesIn((await ends(hosts, 3, asked, 'restart')).stderr)
       expect(Object.keys(choices)).toEqual(['from the registry', 'from node-2'])
-      await ends(hosts, 5, 'abort')
+      // The proxy is the migration's, and a restart that has not begun does not name it.
+      await ends(unlisted(hosts), 5, 'abort')
       const [own = [], pulled = []] = [choices['from node-2'], choices['from the registry']]
 
       if (setUp !== 'compose') {
