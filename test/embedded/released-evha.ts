@@ -14,6 +14,7 @@ export const releases = {
   fourth: '2e6ca39',
   fifth: 'a11688f',
   sixth: 'b4c08e5',
+  seventh: '914988f',
 } as const
 
 /** False in a copy of the sources without the git history. */

@@ -91,7 +91,7 @@ journey(
         expect(await onAll(hosts, invocation), 'a node has stopped').toEqual(nodes)
         await refusesStranger(hosts, '')
         let { findings } = await check(hosts)
-        expect(findings.map(({ id }) => id)).toContain('da-subscribed')
+        expect(findings.some(({ id }) => id === 'da-subscribed')).toBe(commit !== releases.seventh)
         const restart = curesIn(findings).find((cure) => cure.includes('--config'))
         if (restart !== undefined) {
           await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
