@@ -1,4 +1,3 @@
-import { reads, sh } from '../../base/command.ts'
 import { rethrowIfStopped, rethrowUnless } from '../../base/errors.ts'
 import { highest, progressOf } from '../../chain/da/progress.ts'
 import { lastBlobsOn } from '../../chain/da/stalls.ts'
@@ -10,50 +9,28 @@ import { ifKnown, measure } from '../../check/measured.ts'
 import { isLooping } from '../../check/roster.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
+import { findFiles } from '../../cluster/member/missing-files.ts'
 import { type ConfigDamage, configDamageOf } from '../../cluster/member/own-config.ts'
 import { probeMember } from '../../cluster/members.ts'
 import { membersInRaftState } from '../../cluster/raft-state.ts'
-import { fileNames } from '../../evnode/home.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
 import { refusedBlock, rejectedByClient } from '../../evnode/log/state-seen.ts'
-import { raftLogName } from '../../evnode/store/raft-heights.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
-import { lockDir } from '../../host/files/tree.ts'
 import { raftMembers } from '../../host/members.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import { eventsIn, eventsOfUnit } from '../../host/systemd/log.ts'
 import { configOn, type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
-import { configPath, genesisPath, nodeKeyPath, signerFiles } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runCommand, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import type { RepairInspection } from './diagnose.ts'
 import type { Cure, RepairFacts } from './facts.ts'
 import { inspectClient } from './inspect-client.ts'
-import { clientMarkPath, findForeignFiles, markPath } from './own-store.ts'
+import { findForeignFiles } from './own-store.ts'
 import { othersOf, type RepairContext } from './sides.ts'
 
 /** A member that was just restarted comes in within this time; its P2P wait alone may take 30 s (node.md: P2P wait). */
 const comesInMs = 35_000
-
-/** Prints the names of missing files without which a member cannot start. */
-export const findFiles = (spec: NodeSpec) =>
-  reads(
-    'look for its configuration, store and Raft directory',
-    sh(
-      'find-missing-files.sh',
-      {
-        lock: lockDir(spec),
-        raft: `${spec.raftDir}/${raftLogName}`,
-        half: markPath(spec),
-        led: clientMarkPath(spec),
-      },
-      ...[fileNames.config, configPath(spec), fileNames.genesis, genesisPath(spec)],
-      ...signerFiles(spec).flatMap((path) => [fileNames.signer, path]),
-      ...[fileNames.nodeKey, nodeKeyPath(spec)],
-    ),
-  )
 
 /** The smallest cure for the missing files. */
 export function lacksIn(printed: string): Cure {

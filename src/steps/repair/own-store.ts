@@ -1,12 +1,9 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import { clientMarkPath, markPath } from '../../cluster/member/missing-files.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { everyLabelled } from '../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 
-/** Exists while the member's store is incomplete or older than its execution client; names the run at work. */
-export const markPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/repair.half`
-/** Exists while its execution client is far from the head or ahead of the store. */
-export const clientMarkPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/repair.client`
 /** Notes each finished part with its run, because a complete store may also be one that nothing has touched yet. */
 const throughPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/repair.through`
 
