@@ -40,7 +40,8 @@ const everyProject = {
   expect: { poll: { timeout: 60_000 } },
   setupFiles: ['test/each-file.ts'],
   // An outermost bash with a socket as its input reads ~/.bashrc, which may take a second each time.
-  env: { SHLVL: '1' },
+  // The machine's load must not make `check` call a chain slow. A test of the pace removes the second variable.
+  env: { SHLVL: '1', EVHA_ANY_PACE: '1' },
 }
 
 export default defineConfig({

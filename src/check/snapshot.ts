@@ -17,6 +17,7 @@ import type { UnitState } from '../host/systemd/systemd.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { SeenChain } from '../step/facts.ts'
 import type { Finding } from '../step/finding.ts'
+import type { BlockPace } from './block-pace.ts'
 import type { Measured } from './measured.ts'
 import type { ClosedLink } from './preflight/links.ts'
 import type { Unmounted } from './preflight/mounts.ts'
@@ -70,6 +71,8 @@ export interface LogSummary {
   readonly error: string
   /** The last block that its present process has made; 0 without one. */
   readonly produced: number
+  /** The first such block; absent when the log does not reach back to its election. */
+  readonly ledFrom?: number
   /** Its present process has run for at least this long. */
   readonly upMs: number
   /** The time from each of its recent starts to the next one, the newest last. */
@@ -102,6 +105,7 @@ export interface Chains {
 
 export interface Snapshot extends ChainSnapshot {
   readonly nodes: readonly NodeSnapshot[]
+  readonly outcomes: Outcomes
   readonly isAutoTiming: boolean
   /** How long the inspection of the hosts' clocks took. */
   readonly clocksMs: number
@@ -119,6 +123,23 @@ export interface Snapshot extends ChainSnapshot {
   readonly ports: Measured<readonly Finding[]>
   readonly users: Measured<readonly Finding[]>
   readonly updates: Measured<readonly Finding[]>
+}
+
+/** What users get. */
+export interface Outcomes {
+  /** null unless the blocks are slower than their block time. */
+  readonly slow: Measured<BlockPace | null>
+  readonly unserved: Measured<readonly Unserved[]>
+  /** The leader's newest error, read only beside a bad outcome; '' when it has logged none, and null when it is unread. */
+  readonly leaderError: string | null
+}
+
+/** A proxy at which a request reached no node that serves it. */
+export interface Unserved {
+  readonly proxy: string
+  readonly seen: string
+  /** The members that every proxy can connect to. */
+  readonly reached: readonly string[]
 }
 
 export interface NodeSnapshot extends NodeStanding {
@@ -143,6 +164,8 @@ export interface MemberSettings {
   readonly upkeep: Upkeep
   readonly execution: SeenChain['execution']
   readonly damage: ConfigDamage | null
+  /** What its next start lacks, as `findFiles` prints it. */
+  readonly lostFiles: readonly string[]
   /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
   readonly fence: 'installed' | 'notYet' | 'missing'
   /** The file of its guard that is missing or outdated; null when all of them are current. */

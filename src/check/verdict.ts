@@ -7,6 +7,7 @@ import { daRules } from './rules/da.ts'
 import { guardRules } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
 import { sameMembers, strangerFindings } from './rules/membership.ts'
+import { movesLead, outcomeRules } from './rules/outcomes.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
 import { settingsRules } from './rules/settings.ts'
 import { upkeepRules } from './rules/upkeep.ts'
@@ -33,6 +34,7 @@ const chainRules: readonly Rule<ChainSnapshot>[] = [blocksCome, membersAreIn, sa
 
 const rules: readonly Rule[] = [
   ...chainRules,
+  ...outcomeRules,
   raftPorts,
   volumes,
   sameMembers,
@@ -96,9 +98,10 @@ function verdictOf<S extends ChainSnapshot>(
   const hasTask = found.some(({ level, id }) => level === 'blocks' && id !== 'member-waits')
   const findings = [...found, ...unchecked.map((one) => notChecked(one, hasTask))]
   const cause = causeAmong(findings)
+  const cannotRestart = findings.filter(({ id }) => id === 'start-files-lost').length
   return {
     state: stateOf(roster, isBlocked, cause),
-    spare: Math.max(0, roster.voting.length - roster.quorum),
+    spare: Math.max(0, roster.voting.length - cannotRestart - roster.quorum),
     roster,
     findings,
     cause,
@@ -156,7 +159,7 @@ function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): F
 }
 
 /** What does harm first, then what makes other fixes fail, then the members, and last what only follows from those. */
-const order: readonly (Finding['id'] | 'any other')[] = [
+const order: readonly (Finding['id'] | 'moves the lead' | 'any other')[] = [
   'signs-alone',
   'chain-forked',
   'chain-gone-back',
@@ -176,7 +179,11 @@ const order: readonly (Finding['id'] | 'any other')[] = [
   'host-lost',
   'guard-in-doubt',
   'chain-down',
+  'start-files-lost',
+  'moves the lead',
   'any other',
+  'users-unserved',
+  'blocks-slow',
   'da-not-submitted',
   'da-inclusion-stuck',
   'not-checked',
@@ -184,7 +191,8 @@ const order: readonly (Finding['id'] | 'any other')[] = [
 ]
 
 function causeAmong(findings: readonly Finding[]): Finding | null {
-  const rank = ({ id }: Finding) => order.indexOf(order.includes(id) ? id : 'any other')
+  const rank = (one: Finding) =>
+    order.indexOf(movesLead(one) ? 'moves the lead' : order.includes(one.id) ? one.id : 'any other')
   return findings.filter(({ level }) => level === 'blocks').sort((a, b) => rank(a) - rank(b))[0] ?? null
 }
 

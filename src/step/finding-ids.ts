@@ -6,6 +6,7 @@ export const findingIds = [
   'binary-missing',
   'binary-old',
   'binary-untested',
+  'blocks-slow',
   'blocks-slower',
   'bootstrap-in-container',
   'build-unproved',
@@ -200,6 +201,7 @@ export const findingIds = [
   'sequencer-down',
   'signs-alone',
   'sshd-unreachable',
+  'start-files-lost',
   'start-limit',
   'systemd-old',
   'tar-not-gnu',
@@ -222,6 +224,7 @@ export const findingIds = [
   'unit-unsupported',
   'updates-restart',
   'user-missing',
+  'users-unserved',
   'volume-unmounted',
   'wrong-source',
 ] as const

@@ -14,7 +14,7 @@ import { release } from './intake.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { pollMs, single, waitMaxMs } from './proxy-config.ts'
 import { askProxy, holdAt } from './proxy-socket.ts'
-import { flowFindings, noListener } from './route-findings.ts'
+import { flowFindings, linkFindings, noListener } from './route-findings.ts'
 import { proxyUnit, type RouteScene } from './route-units.ts'
 
 /** A new proxy is up within a second. */
@@ -57,11 +57,20 @@ async function installProxy(context: NodesContext, scene: RouteScene, proxy: Hos
     )
 }
 
-/** The same, and throws unless every proxy reaches every node and has found the producer. */
-export async function keepRoute(context: NodesContext): Promise<void> {
+/**
+ * The same, and throws unless every proxy reaches every node and has found the producer. Before the lead moves to
+ * `nextLeader` the proxies need to reach only that node, because the move is the cure when they cannot reach the leader.
+ */
+export async function keepRoute(context: NodesContext, nextLeader?: string): Promise<void> {
   const scene = await installRoute(context)
   if (scene === null || context.dryRun) return
-  const found = await Promise.all(proxiesOf(context).map((proxy) => flowFindings(context, scene, proxy)))
+  const found = await Promise.all(
+    proxiesOf(context).map((proxy) =>
+      nextLeader === undefined
+        ? flowFindings(context, scene, proxy)
+        : linkFindings(context, scene, proxy, false, ({ spec }) => spec.name === nextLeader),
+    ),
+  )
   refuseBlocked(
     found.flat().map((one) => ({ ...one, cure: `${one.cure}; then \`evha resume\`` })),
     true,

@@ -202,15 +202,16 @@ export async function flowFindings(
   ]
 }
 
-async function linkFindings(
+export async function linkFindings(
   context: NodesContext,
   scene: RouteScene,
   proxy: Host,
   mayBeDown: boolean,
+  isWanted = (_node: Host) => true,
 ): Promise<Finding[]> {
   const late = context.sleep(linkTimeoutMs)
   late.catch(() => undefined)
-  const found = context.nodes.map(async (node) => {
+  const found = context.nodes.filter(isWanted).map(async (node) => {
     const { spec, remote } = node
     const { application, rpc } = targetOf(scene, spec)
     const reached = await Promise.all([application, rpc].map((to) => isLinked(proxy, to, late)))

@@ -21,6 +21,7 @@ import { clientFindings } from './clients.ts'
 import { inspectDaHeights, inspectDaStart } from './da.ts'
 import { withLimit } from './da-limits.ts'
 import { raftMembersOf } from './membership.ts'
+import { inspectOutcomes } from './outcomes.ts'
 import { inspectSettings } from './settings.ts'
 import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
 import { updateFindings } from './updates.ts'
@@ -99,6 +100,7 @@ export async function inspectCluster(
     ports,
     users,
     updates,
+    outcomes,
   ] = await Promise.all([
     Promise.all([asking, heightsOnDa]).then(([answers, heights]) =>
       onReached((host) =>
@@ -163,6 +165,7 @@ export async function inspectCluster(
     measure("the hosts' updates cannot be inspected", () =>
       updateFindings({ ...context, nodes: readable.map(({ host }) => host) }),
     ),
+    inspectOutcomes(here, roster, standing.pace),
   ])
   return {
     ...standing,
@@ -176,6 +179,7 @@ export async function inspectCluster(
       daStart: of(daStart, host),
       guardOnDa: of(guardOnDa, host),
     })),
+    outcomes,
     isAutoTiming: context.runbook.raft.timing === 'auto',
     clocksMs,
     closedLinks,

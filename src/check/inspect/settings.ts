@@ -1,6 +1,7 @@
 import { reads, script } from '../../base/command.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
 import { changedDaKeys } from '../../chain/da/runbook-route.ts'
+import { findFiles } from '../../cluster/member/missing-files.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { polledAddress } from '../../evnode/config/da-polling.ts'
@@ -48,6 +49,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const spec = { ...host.spec, passphraseFile }
   const { execution } = executionFact(nodeCommand(files.unit))
   const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
+  const signer = config.kms === null ? { signerFile: signerFile(files) } : { kms: config.kms.provider }
   const isContained = holdsContainer(files.unit)
   const [
     binary,
@@ -61,6 +63,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     provedBuilds,
     following,
     otherDa,
+    missing,
     ...exposed
   ] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
@@ -74,6 +77,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     provedOn(context, host),
     followingOf(context, host, files.unitState.invocation),
     changedDaKeys(context, host, files),
+    runOk(context, host, findFiles({ ...spec, ...signer })),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
@@ -85,6 +89,8 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     resources: readResources(resources),
     upkeep: readUpkeep(upkeep),
     damage,
+    // The marks of an unfinished repair are no files of the node.
+    lostFiles: missing.split('\n').filter((line) => !['', 'half', 'client'].includes(line)),
     guardDrift: drift,
     isGuardStopped: isStopped,
     guard,

@@ -152,7 +152,10 @@ export function summaryOf(events: readonly LogEvent[]): LogSummary {
   const worked = events.findLastIndex(({ kind }) => kind === 'produced' || kind === 'syncing')
   const error = lastFatalError(events.slice(Math.max(0, worked)))
   const lastGood = lives.findLastIndex((life) => lastFatalError(life) === '')
+  const elected = events.findLastIndex(({ kind }) => kind === 'leading')
+  const firstLed = elected < 0 ? undefined : events.slice(elected).find((one) => one.kind === 'produced')
   return {
+    ...(firstLed?.kind === 'produced' ? { ledFrom: firstLed.height } : {}),
     refuses: refusedBlock(events),
     error: error.replaceAll('\n', ': ').slice(0, errorMax),
     produced: lastProduced(events.slice(starts.at(-1) ?? 0)) ?? 0,

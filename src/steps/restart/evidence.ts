@@ -24,7 +24,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
   plan: () => ['check once more that every node is healthy, and show the order of the restarts'],
   apply: async (context) => {
     // A route that is installed now would lack the members that are down.
-    if (askedOf(context).without === undefined) await keepRoute(context)
+    if (askedOf(context).without === undefined) await keepRoute(context, askedOf(context).leader)
     // A restart one by one stops no chain.
     if (!askedOf(context).together) return stageAgain(context).then(() => ({}))
     const members = { mode: 'raft', on: context.nodes } as const

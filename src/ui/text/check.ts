@@ -1,4 +1,5 @@
 import { lossLabel } from '../../check/host-loss.ts'
+import { outcomeIds } from '../../check/rules/outcomes.ts'
 import type { CheckReport, Finding } from '../../run/api.ts'
 import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
@@ -30,7 +31,7 @@ export function checkText(
   palette: Palette = plain,
   isBrief = false,
 ): string {
-  const lines: string[] = []
+  const lines = outcomeLines(report, width, palette)
   // A row without a label continues the one above it.
   const labelAt = (k: number) => report.facts.slice(0, k + 1).findLast(([label]) => label !== '')?.[0] ?? ''
   const facts = report.facts
@@ -52,6 +53,13 @@ export function checkText(
   if (isBrief && own.length > 0) lines.push(palette.dim('(-v shows all facts, evidence and reasons)'))
   lines.push(...wrap(verdict(report, palette), width), ...causeLines(report, width, palette))
   return `${lines.join('\n')}\n`
+}
+
+/** What users do not get comes before all that may explain it. */
+function outcomeLines({ findings, isCluster }: CheckReport, width: number, palette: Palette): string[] {
+  const bad = findings.filter(({ id, level }) => isCluster && level === 'blocks' && outcomeIds.includes(id))
+  const rows = bad.map(({ host, what }) => ['BAD', printable(`${host}: ${what}`)] as const)
+  return rows.length === 0 ? [] : [...twoColumns(rows, width, '  ', palette.bad), '']
 }
 
 const commandIn = ({ cure }: Finding) => /\bevha (restart|repair|replace|check \S+ --fix).*/.exec(cure)?.[0]
