@@ -17,6 +17,7 @@ import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf, hostsOf } from '../hosts/hosts.ts'
 import { otherChainBeside } from '../hosts/other-chain.ts'
+import { outcomeStages } from '../hosts/outcomes.ts'
 import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import {
@@ -133,9 +134,12 @@ journey(
       five: onHosts(5, { intake, slowDa }),
       upgrade: onHosts(3),
       keepalived: onHosts(3, { intake }),
+      outcomes: onHosts(3, { intake }),
     },
   },
   (stage, setUp) => {
+    if (setUp === 'outcomes') return outcomeStages(stage)
+
     if (setUp === 'keepalived')
       return stage(
         "the manual's one address for several proxies leaves a host whose proxy stops",

@@ -40,7 +40,7 @@ export async function inspectOutcomes(
   const ledFrom = roster.seats.find(({ spec }) => spec.name === roster.leader)?.log?.ledFrom ?? 0
   const runs = roster.produces === true && voting.length > 0
   // The tests of everything else share their processors with the nodes.
-  const hasPace = runs && !pace.mayRest && process.env['EVHA_ANY_PACE'] === undefined
+  const hasPace = runs && !pace.mayRest && !process.env['EVHA_ANY_PACE']
   const [slow, unserved] = await Promise.all([
     measure('the pace cannot be read', async () =>
       hasPace ? slowPaceOf(context, voting, { head: roster.head, ledFrom }, pace.blockTimeMs) : null,
