@@ -115,9 +115,9 @@ export interface Hosts extends Site {
   /** `kill`, `boot`, `cut` or `join` of `script/hosts`. The first two take several hosts at once. */
   fault(what: 'kill' | 'boot' | 'cut' | 'join', ...hosts: readonly string[]): Promise<void>
   /** Makes the cable of each node slower by this much in each direction, and lets it lose frames. */
-  far(ms: number, lossPercent?: number): Promise<void>
+  far(ms: number, lossPercent?: number, hosts?: string[]): Promise<void>
   /** Takes `far` back. */
-  near(): Promise<void>
+  near(hosts?: string[]): Promise<void>
   /** A file of a host, read from its disk. */
   file(host: string, path: string): string | undefined
 }
@@ -248,9 +248,9 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
         else away.delete(host)
       return typed(what, struck)
     },
-    far: (ms, lossPercent = 0) =>
-      typed('far', [String(ms), ...names], { EVHA_HOSTS_LOSS: String(lossPercent) }),
-    near: () => typed('near', names),
+    far: (ms, lossPercent = 0, slow = names) =>
+      typed('far', [String(ms), ...slow], { EVHA_HOSTS_LOSS: String(lossPercent) }),
+    near: (slow = names) => typed('near', slow),
     rpcOf: (host) => nodeRpc(connectOn(dir, host, '127.0.0.1', rpcPort), { timeoutMs: 10_000 }),
     raftLogOf: (host) => {
       // init may have chosen the homes.

@@ -40,7 +40,7 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     await sleep(60_000)
     const leader = await leaderOf(hosts)
     const other = hosts.names.find((host) => host !== leader) ?? ''
-    await hosts.far(300, [leader])
+    await hosts.far(300, 0, [leader])
     await sleep(60_000)
     const { id, host, cure } = await blocker(hosts, /blocks a minute/)
     expect([id, host]).toEqual(['blocks-slow', leader])
@@ -48,7 +48,7 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     await types(hosts, cure.split(';')[0] ?? '')
     await sleep(15_000)
     expect(await tenBlocksMs(hosts, await leaderOf(hosts))).toBeLessThan((2 / 3) * slowMs)
-    await hosts.fault('near', leader)
+    await hosts.near([leader])
     expect((await check(hosts)).blockers).toEqual([])
   })
 }
