@@ -17,6 +17,8 @@ export interface Known {
   readonly published: readonly Signed[]
   readonly unseen: readonly Unseen[]
   readonly caught: RecoverFacts['catchUp'] | undefined
+  /** The members whose stores need not read DA first. */
+  readonly readDa?: readonly string[] | undefined
 }
 
 const otherBranch =
@@ -44,7 +46,7 @@ export function chosenAmong(
   const candidates = answers
     .filter(({ host }) => on === undefined || host.spec.name === on)
     .map((one) => (recomputed === undefined ? one : { ...one, store: recomputed.height }))
-  const { ranked, unseen, above } = rankedBy(context, candidates, signed, [])
+  const { ranked, unseen, above } = rankedBy(context, candidates, signed, [], known.readDa)
   if (ranked === null) return { ranked, unseen }
   const elsewhere = Math.max(
     0,

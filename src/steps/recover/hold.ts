@@ -1,9 +1,10 @@
 import { type Command, changes, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
-import { levelAmong, levelAtStop, untilFollowersRead } from '../../chain/da/progress.ts'
+import { untilFollowersRead } from '../../chain/da/progress.ts'
 import { heightOf } from '../../chain/head.ts'
 import { isIn, probeMembers } from '../../cluster/members.ts'
 import { dropBest } from '../../cluster/single/best-store.ts'
+import { finalityAtStop } from '../../cluster/single/keep-finality.ts'
 import { leaderFirst } from '../../cluster/single/leader-first.ts'
 import { stopForGood } from '../../cluster/stop.ts'
 import { holdDropIn } from '../../evnode/unit/permit.ts'
@@ -67,6 +68,8 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)
     const scene = { ...context, nodes: hosts }
+    const finality =
+      led === null ? null : await finalityAtStop({ ...context, nodes: running }, led.leader, led.pace)
     // Without a quorum nobody seals, and the proxies hold requests by themselves.
     if (running.length >= context.quorum)
       await holdAndSeal(scene, {
@@ -74,17 +77,15 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
         pace: fact(context, 'check'),
         until: 'empty',
         insists: true,
-        ...(led?.followers.includes(context.source) === true
-          ? { lastly: levelAtStop(context, running, context.source, led.pace) }
-          : {}),
+        ...(finality?.lastly && led?.followers.includes(context.source) ? { lastly: finality.lastly } : {}),
       })
     // The store of any other node reads DA later, in the downtime.
-    const level = led === null ? [] : [led.leader, ...(await levelAmong(context, running, led.followers))]
+    const readDa = (await finality?.readDa()) ?? []
     await leaderFirst(scene, hosts, async (host, inTurn) => {
       await inTurn(() => runOk(context, host, askToStop(host.spec.unit)))
       await stopForGood(context, host)
     })
-    return { readDa: level.map(({ spec }) => spec.name), sound }
+    return { readDa, sound }
   },
   verify: async (context, measured) => {
     const hosts = fencedIn(context)

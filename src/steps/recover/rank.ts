@@ -80,6 +80,7 @@ async function rank(context: RecoverContext, mayEmpty = true): Promise<Ranking> 
     published: published.signed,
     unseen: mayLack ? [...published.unseen, ...lostSequencer(context, seen, all)] : [],
     caught,
+    readDa: fact(context, 'stopMembers').readDa,
   })
   if (ranked === null) {
     const torn = unread.find(({ host }) => seen.roles[host.spec.name] === 'copy')?.host
