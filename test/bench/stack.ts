@@ -22,6 +22,7 @@ const { values, positionals } = parseArgs({
     'client-flags': { type: 'string', default: '' },
     'no-full-node': { type: 'boolean', default: false },
     'da-nodes': { type: 'boolean', default: false },
+    today: { type: 'boolean', default: false },
     evha: { type: 'string' },
     keep: { type: 'boolean', default: false },
     on: { type: 'string' },
@@ -74,7 +75,15 @@ async function judge(name: StageName, scene: Scene, witness: Witness): Promise<v
 }
 
 const { main, remove } = values.evha === undefined ? builtEvha() : await releasedEvha(values.evha)
-const wish: Wish = { compose: true, evm: true, found, main, onMs: 300_000, evhaMs: 1_800_000 }
+const wish: Wish = {
+  compose: true,
+  evm: true,
+  today: values.today,
+  found,
+  main,
+  onMs: 300_000,
+  evhaMs: 1_800_000,
+}
 try {
   const [all, down] = values.on === undefined ? await startHosts(5, wish) : [hostsOf(5, values.on, wish)]
   tell('hosts', { dir: all.dir, stateDir: all.stateDir })

@@ -8,11 +8,15 @@ import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { includesHead, leaderOf } from '../../site/blocks.ts'
 import { toFinishGate, toTheEnd } from '../../site/operator.ts'
 import { did, invocationOn } from '../../site/site.ts'
+import { burst } from './burst.ts'
 import type { DaPlace } from './da.ts'
+import { stopDocker } from './docker-stops.ts'
 import { goodDay } from './good-day.ts'
 import { loseEachHost, loseOnlyDaNode } from './lost-host.ts'
 import { otherChain } from './other-chain.ts'
+import { ownImage } from './own-image.ts'
 import { loginOf, Miss, newHost, type Outcome, proxyHost, type Scene, spareHost, types } from './scene.ts'
+import { webSockets } from './web-sockets.ts'
 
 const logins = {
   'root@192.0.2.11': loginOf('node-1'),
@@ -109,6 +113,7 @@ async function replace({ hosts }: Scene): Promise<Outcome> {
 
 export const stages = {
   'client-flag': clientFlag,
+  'own-image': ownImage,
   rehearsal,
   rollback: async ({ hosts }) => {
     await types(hosts, [4], migrate(hosts), ...toFinishGate)
@@ -124,12 +129,20 @@ export const stages = {
     await includesHead(hosts, ['node-1'])
     return {}
   },
+  nginx: async ({ hosts, da }) => {
+    await da.behindNginx(hosts)
+    await includesHead(hosts, ['node-1'])
+    return {}
+  },
+  burst,
   'good-day': goodDay,
   restart,
   drill,
   repair,
   replace,
   'other-chain': otherChain,
+  'web-sockets': webSockets,
+  'docker-stops': stopDocker,
   'lose-each': loseEachHost,
   'lose-da-node': loseOnlyDaNode,
 } satisfies Readonly<Record<string, (scene: Scene) => Promise<Outcome>>>
