@@ -24,6 +24,8 @@ export interface Route {
   readonly listen: HostPort
   /** Names of nodes, or of `Traffic.hosts`. */
   readonly proxies: readonly string[]
+  /** The same for proxies that are to be removed; absent without any. */
+  readonly retired?: readonly string[]
 }
 
 type Written = NonNullable<WrittenCluster['traffic']>
@@ -58,10 +60,12 @@ export const holdsForNodes = ({ route }: Traffic): boolean => route !== null && 
 
 function routeOf({ port, listen = port, proxies = [] }: Written): Route | null {
   if (port === undefined || listen === undefined || proxies.length === 0) return null
+  const retired = proxies.flatMap((one) => (one.retired === true ? one.name : []))
   return {
     port,
     listen: typeof listen === 'number' ? { host: '', port: listen } : listen,
-    proxies: proxies.flatMap(({ name, retired }) => (retired === true ? [] : name)),
+    proxies: proxies.flatMap((one) => (one.retired === true ? [] : one.name)),
+    ...(retired.length === 0 ? {} : { retired }),
   }
 }
 

@@ -27,8 +27,9 @@ export interface DraftNode {
 /** The proxies that the operator has chosen. One without `ssh` is on the node of that name. */
 export interface DraftRoute {
   readonly port: number
-  readonly listen: number
-  readonly proxies: readonly { readonly name: string; readonly ssh?: SshLogin }[]
+  /** A port, or `host:port`. */
+  readonly listen: number | string
+  readonly proxies: readonly { readonly name: string; readonly ssh?: SshLogin; readonly paths?: NodePaths }[]
 }
 
 /** The content of a new runbook, the source first. `notes` name the source of each value. */

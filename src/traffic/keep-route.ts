@@ -10,6 +10,7 @@ import type { Host, NodesContext } from '../step/step.ts'
 import type { Notes } from './facts.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
 import { forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
+import { noteProxies } from './installed-route.ts'
 import { release } from './intake.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { pollMs, single, waitMaxMs } from './proxy-config.ts'
@@ -32,6 +33,7 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
     for (const { install } of await forwarderDrift(context, scene, node)) await runOk(context, node, install)
   })
   await onEach(proxiesOf(context), (proxy) => installProxy(context, scene, proxy))
+  await noteProxies(context)
   return scene
 }
 

@@ -56,7 +56,7 @@ LockPersonality=yes
 SystemCallArchitectures=native`
 
 /** A forwarder has a port of its own, so that it never stands in the way of a node that later listens everywhere. */
-const forwarded = (port: number) => (port <= 64_535 ? port + 1_000 : port - 1_000)
+export const forwarded = (port: number) => (port <= 64_535 ? port + 1_000 : port - 1_000)
 
 /** The listeners of a node that a proxy cannot reach without a forwarder. */
 function hidden({ route, loopback }: RouteScene, { rpc, address }: NodeSpec) {

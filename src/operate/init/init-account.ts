@@ -54,7 +54,7 @@ export function foundRows(
           [
             'users send to',
             `port ${draft.route.listen} of ${draft.route.proxies.map(({ name, ssh }) => ssh?.host ?? name).join(', ')}`,
-            'you named it',
+            draft.cluster === undefined ? 'you named it' : 'as the hosts have it, or as you named it',
           ] as const,
         ]),
     [

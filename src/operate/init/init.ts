@@ -16,6 +16,7 @@ import {
   readHost,
   readNode,
 } from '../../steps/init/inspect.ts'
+import { walletPort } from '../../traffic/installed-route.ts'
 import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
 import {
   clusterDraft,
@@ -36,6 +37,7 @@ import {
   pathsOn,
   withOwnAddress,
 } from './init-hosts.ts'
+import { type AskProxy, clusterRoute, newRoute, type RouteWishes } from './init-route.ts'
 import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
 export interface InitResult {
@@ -56,7 +58,7 @@ export async function initRunbook(
   wishes: InitOptions,
   choose: ChooseUnit,
   ask?: PassphraseOf,
-  askProxy: (port: number) => Promise<string> = () => Promise.resolve('none'),
+  askProxy: AskProxy = () => Promise.resolve('none'),
   askDa: AskDa = () => Promise.resolve({}),
 ): Promise<InitResult> {
   refuseCount(wishes.peers.length)
@@ -71,11 +73,16 @@ export async function initRunbook(
   )
   const [source, ...peers] = named
   if (source === undefined) throw new Error('there is a source')
+  const routing: RouteWishes = {
+    keys,
+    ask: async (port, missing) => wishes.proxy ?? askProxy(port, missing),
+    open: (name, typed) => openNamed(name, typed, keys, ask),
+  }
   try {
     await logInToAll(named)
     const found = await inspectSource(source, wishes.unit, choose)
     if (found.config.raft.enable)
-      return await ofCluster(wishes, await inspectMembers(source, found, peers, choose))
+      return await ofCluster(wishes, await inspectMembers(source, found, peers, choose), routing)
     const placed = await Promise.all(named.map(withOwnAddress))
     const seen = await Promise.all(placed.slice(1).map((peer) => inspectPeer(peer, found)))
     refuseSameHost([{ at: source, host: found.host }, ...seen])
@@ -88,36 +95,16 @@ export async function initRunbook(
     const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
     const findings = { wishes, source: placed[0] ?? source, found, peers: seen, rttMaxMs }
     const { draft, warnings } = await withOwnDa(findings, draftOf(findings), askDa)
-    const port = 'port' in draft.traffic ? draft.traffic.port : walletPort
-    if (port === null) return written(findings, draft, warnings)
-    const proxy = wishes.proxy ?? (await askProxy(port))
-    if (proxy === 'none') return written(findings, draft, warnings)
-    const route = await routeFor(proxy, port, named, (typed) => openNamed('proxy-1', typed, keys, ask))
-    return written(findings, { ...draft, route }, warnings)
+    return written(findings, withRoute(draft, await newRoute(portIn(draft), named, routing)), warnings)
   } finally {
     await Promise.all(named.map(({ remote }) => remote.close()))
   }
 }
 
-const walletPort = 8545
+const portIn = ({ traffic }: RunbookDraft) => ('port' in traffic ? traffic.port : walletPort)
 
-/** A proxy beside a node cannot have the port of its application. */
-export const besideNode = (port: number): number => (port < 65_000 ? port + 100 : port - 100)
-
-/** `proxy` is `nodes`, or a host's login. */
-async function routeFor(
-  proxy: string,
-  port: number,
-  nodes: readonly NamedHost[],
-  open: (typed: string) => Promise<NamedHost>,
-): Promise<DraftRoute> {
-  const beside = nodes.filter(({ typed }) => proxy === 'nodes' || typed.split('=')[0] === proxy)
-  if (beside.length > 0)
-    return { port, listen: besideNode(port), proxies: beside.map(({ name }) => ({ name })) }
-  const host = await open(proxy)
-  await logInToAll([host]).finally(() => host.remote.close())
-  return { port, listen: port, proxies: [{ name: host.name, ssh: host.written }] }
-}
+const withRoute = (draft: RunbookDraft, route: DraftRoute | undefined) =>
+  route === undefined ? draft : { ...draft, route }
 
 function refuseCount(peers: number): void {
   const nodes = 1 + peers
@@ -170,7 +157,11 @@ function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: I
   }
 }
 
-async function ofCluster(wishes: InitOptions, members: FoundMembers): Promise<InitResult> {
+async function ofCluster(
+  wishes: InitOptions,
+  members: FoundMembers,
+  routing: RouteWishes,
+): Promise<InitResult> {
   refuseSameHost(members.map(({ at, found }) => ({ at: { ...at, name: at.typed }, host: found.host })))
   refuseMissing(members)
   const hosts = members.map(({ at: { name, remote }, address, raftPort }) => ({
@@ -180,7 +171,9 @@ async function ofCluster(wishes: InitOptions, members: FoundMembers): Promise<In
     raftPort,
   }))
   const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
-  const draft = clusterDraft(wishes, members, rttMaxMs)
+  const bare = clusterDraft(wishes, members, rttMaxMs)
+  const { route, warnings } = await clusterRoute(members, portIn(bare), wishes.proxy, routing)
+  const draft = withRoute(bare, route)
   const [{ at: source, found }] = members
   return {
     chain: draft.chain,
@@ -197,7 +190,7 @@ async function ofCluster(wishes: InitOptions, members: FoundMembers): Promise<In
       ),
     ],
     assumed: [],
-    warnings: clusterWarnings(members),
+    warnings: [...clusterWarnings(members), ...warnings],
   }
 }
 

@@ -11,6 +11,7 @@ import { onEach, runOk, unlessUnread } from '../../step/run-command.ts'
 import type { Host, NodesContext } from '../../step/step.ts'
 import { walletPorts } from '../client-listeners.ts'
 import { proxiesOf } from '../proxies.ts'
+import { unlistedRoute } from '../unlisted-route.ts'
 import { hasPort, type OpenPort, openPortsOn } from './ports.ts'
 import {
   intakesAmong,
@@ -58,8 +59,18 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
   return [...(await warningsOf(context, node, ports)), ...(talkers.length === 0 ? [] : [listed])]
 }
 
-/** The same warnings on a cluster: for the former sequencer, and for each other member that somebody sends to. */
+/** How users reach a cluster. A route that the runbook lacks blocks, and then the advice to add a new one would be wrong. */
 export async function routeFindings(context: NodesContext, members: readonly Intake[]): Promise<Finding[]> {
+  const hosts = members.map(({ host }) => host)
+  const [unlisted, warnings] = await Promise.all([
+    unlistedRoute(context, hosts),
+    warningsOn(context, members),
+  ])
+  return unlisted.length > 0 ? unlisted : warnings
+}
+
+/** The sequencer's warnings on a cluster: for the former sequencer, and for each other member that somebody sends to. */
+async function warningsOn(context: NodesContext, members: readonly Intake[]): Promise<Finding[]> {
   const first = members.find(({ host }) => host.spec.name === context.source.spec.name) ?? members[0]
   const found = await Promise.all(
     members.map(async (node) => {
@@ -80,7 +91,7 @@ export async function routeNotes(context: NodesContext): Promise<readonly string
     const hasClient = executionClientOf(nodeCommand(files.unit)) !== null
     return { host, config: effectiveConfig(files), hasClient }
   })
-  return node === null ? [] : (await routeFindings(context, [node])).map(({ what }) => what)
+  return node === null ? [] : (await warningsOn(context, [node])).map(({ what }) => what)
 }
 
 async function warningsOf(

@@ -4,13 +4,15 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError, usage } from '../../../base/errors.ts'
 import { quote } from '../../../base/quote.ts'
 import { attachProcess } from '../../../operate/attach/process.ts'
-import { besideNode, initRunbook } from '../../../operate/init/init.ts'
+import { initRunbook } from '../../../operate/init/init.ts'
 import type { AskDa } from '../../../operate/init/init-da.ts'
 import type { InitOptions } from '../../../operate/init/init-draft.ts'
+import { type AskProxy, besideNode } from '../../../operate/init/init-route.ts'
 import type { ChooseUnit } from '../../../operate/init/init-source.ts'
 import { StartedOtherwise } from '../../../operate/init/init-source.ts'
 import { stateDirOption } from '../../../run/command-on.ts'
 import { widthOf, wrap } from '../../../ui/columns.ts'
+import { printable } from '../../../ui/printable.ts'
 import { paletteOf, wantsColour } from '../../../ui/style.ts'
 import { type TerminalSettings, whyNotAsked } from '../../../ui/terminal/approver.ts'
 import { askPlainly } from '../../../ui/terminal/line.ts'
@@ -149,8 +151,8 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const passphraseOf = terminalPassphrase(terminal)
   const changed: string[] = []
   let proxy: string | undefined
-  const askOnce = async (port: number) => {
-    proxy ??= await askProxy(terminal, port)
+  const askOnce: AskProxy = async (port, missing) => {
+    proxy ??= await (missing === undefined ? askProxy(terminal, port) : askInstalled(terminal, missing))
     return proxy
   }
   let ownDa: Awaited<ReturnType<AskDa>> | undefined
@@ -265,6 +267,13 @@ async function askProxy(terminal: Terminal, port: number): Promise<string> {
     'A proxy listens on every address of its host.',
   ])
   return asked(terminal, '--proxy', 'where should the proxy run', 'nodes')
+}
+
+/** Nobody may pass this by in silence: a runbook without the cluster's proxy would lose its users. */
+function askInstalled(terminal: Terminal, missing: string): Promise<string> {
+  if (whyNotAsked(terminal) === null) talk([printable(missing)])
+  const example = `${missing}. Name its host with --proxy SSH, or give --proxy none`
+  return asked({ ...terminal, example }, '--proxy', 'the host of that proxy, [user@]host[:port], or none')
 }
 
 async function askOut(terminal: Terminal): Promise<string> {
