@@ -26,18 +26,12 @@ export function changeTo(context: ReplaceContext, before: readonly string[]): Ch
 function refuseImpossible(
   { source, quorum }: ReplaceContext,
   before: readonly string[],
-  { stays, comes, leaves }: Change,
+  { stays, leaves }: Change,
 ): void {
   if (!stays.includes(source.spec.name))
     throw blocked(
-      `${source.spec.name} is not a member yet, but the runbook has it as \`source\``,
+      `${source.spec.name} is not a member at ${source.spec.address} yet, but the runbook has it as \`source\``,
       'set `source: NODE` in the runbook to a member that stays in the cluster',
-    )
-  const moved = comes.find((name) => leaves.some((one) => one.startsWith(`${name}@`)))
-  if (moved !== undefined)
-    throw blocked(
-      `${moved} is a member at another address: ${leaves.find((one) => one.startsWith(`${moved}@`))}`,
-      `give the new node a name of its own: the old ${moved} may come back, and two nodes of one name would disturb the elections`,
     )
   const oldQuorum = quorumOf(before.length)
   if (leaves.length >= oldQuorum)
@@ -50,6 +44,18 @@ function refuseImpossible(
       `${stays.length} members stay, and the new cluster needs ${quorum} to make a block`,
       'add fewer nodes at once, and type the command again for the rest',
     )
+}
+
+/** A name may stay only with the host that has that member, because only there evha can end it. */
+export function refuseSameName({ comes, leaves }: Change, moved: Readonly<Record<string, string>>): void {
+  for (const name of comes) {
+    const old = leaves.find((one) => one.startsWith(`${name}@`))
+    if (old !== undefined && moved[name] !== old)
+      throw blocked(
+        `${name} is a member at another address, ${old}, and its host in the runbook does not have that member's files`,
+        `if only its address has changed, correct its \`ssh\`. Give a new host a name of its own: the old ${name} may come back, and two nodes of one name would disturb the elections`,
+      )
+  }
 }
 
 /**

@@ -19,8 +19,10 @@ import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { blocks, type Finding, refuseBlocked } from '../../step/finding.ts'
 import { onEach } from '../../step/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../../step/step.ts'
-import { changeTo, refuseLeaversUp } from './change.ts'
+import { unlistedRoute } from '../../traffic/unlisted-route.ts'
+import { changeTo, refuseLeaversUp, refuseSameName } from './change.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { movedAmong } from './moved.ts'
 import { newClientFindings } from './new-clients.ts'
 import type { ReplaceContext } from './switch/sides.ts'
 
@@ -34,11 +36,19 @@ export const check: Step<'check', ReplaceFacts> = {
     const { source, nodes } = context
     const before = await membersNow(context)
     const change = changeTo(context, before)
-    await refuseLeaversUp(context, change)
     const staying = nodes.filter(({ spec }) => change.stays.includes(spec.name))
+    const [moved, unlisted] = await Promise.all([
+      movedAmong(context, change),
+      unlistedRoute(context, staying),
+    ])
+    refuseSameName(change, moved)
+    // Before the operator is told to stop a leaver, whose users only a known proxy can hold.
+    refuseBlocked(unlisted, true)
+    await refuseLeaversUp(context, change)
     const cluster = await findCluster({ ...context, nodes: staying })
-    const files = await onEach(staying, (host) => readNodeFiles(context, host))
-    for (const host of staying) {
+    const having = [...staying, ...nodes.filter(({ spec }) => spec.name in moved)]
+    const files = await onEach(having, (host) => readNodeFiles(context, host))
+    for (const host of having) {
       const found = files[host.spec.name]
       if (found !== undefined) refuseFlags(host, found, listKeys)
     }
@@ -47,6 +57,7 @@ export const check: Step<'check', ReplaceFacts> = {
     const found = {
       ...cluster,
       ...change,
+      ...(Object.keys(moved).length === 0 ? {} : { moved }),
       user: own.unitState.user,
       passphraseFile: passphraseFileIn(nodeCommand(own.unit)),
       binarySha256: cluster.binaries[source.spec.name] ?? '',
@@ -59,7 +70,7 @@ export const check: Step<'check', ReplaceFacts> = {
       ),
       linkFindings(context, ({ spec }) => p2pPortOf(spec)),
       newClientFindings(context, coming, found),
-      ...coming.map((host) => inspectNew(context, host, found)),
+      ...coming.filter(({ spec }) => !(spec.name in moved)).map((host) => inspectNew(context, host, found)),
     ])
     const otherDa = await onEach(staying, (host) => changedDa(context, host))
     const changing = change.stays.filter((name) => Object.keys(otherDa[name] ?? {}).length > 0)

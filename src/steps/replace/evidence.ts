@@ -43,7 +43,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   changesOnly: (context) => listTrials(context, 'replace', hostsThat(context, 'stays')),
   verify: async (context, measured) => {
     if (measured === undefined) return notYet('the trial starts have not run yet')
-    const { comes, leaves, stays, newDa = {} } = fact(context, 'check')
+    const { comes, leaves, stays, newDa = {}, moved = {} } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
     if (times >= timesMax)
       throw stuck(
@@ -66,6 +66,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
         ['join', comes.length === 0 ? 'none' : comes.join(', ')],
         ...(comes.length === 0 ? [] : await copiedImageRows(context, context.source)),
         ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
+        ...Object.entries(moved).map(([name, old]) => ['moves', `${name} has the host of ${old}`] as const),
         [
           'the chain',
           `stops for ${usualDowntime('restartOfAll', fact(context, 'check'))}, while the members that stay restart with the new member list`,

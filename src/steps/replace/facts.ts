@@ -10,6 +10,8 @@ export interface Change {
   readonly comes: readonly string[]
   /** Members that are no longer in the runbook, as Raft lists them: `NAME@HOST:PORT`. */
   readonly leaves: readonly string[]
+  /** For a node that comes with the host and the files of a leaver: that leaver. */
+  readonly moved?: Readonly<Record<string, string>>
 }
 
 /** The results of a replacement's steps. Plain JSON without secrets, because it goes into the journal. */

@@ -7,13 +7,17 @@ import { configPath, genesisPath, signerFiles, unitPath } from '../../host/syste
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, notYet, type Step } from '../../step/step.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { hasMoved, moveMember } from './moved.ts'
 import { nextDir, switchFiles } from './next.ts'
 import { hostsThat } from './switch/sides.ts'
 
 export const installMembers: Step<'layNew', ReplaceFacts> = {
   name: 'layNew',
-  plan: ({ source }) => [
+  plan: ({ source, facts }) => [
     `claim ${source.spec.name} for this run`,
+    ...Object.entries(facts.check?.moved ?? {}).map(
+      ([name, old]) => `on ${name}: stop the member ${old} for good, and write its new address`,
+    ),
     `on each new node: install the drop-in that blocks its unit until it has a permit, then directories, binary, key, genesis, evnode.yaml and unit as ${source.spec.name} has them`,
   ],
   apply: async (context) => {
@@ -30,7 +34,8 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
       ),
     )
     await onEach(hostsThat(context, 'comes'), async (host) => {
-      await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
+      if (hasMoved(context, host)) await moveMember(context, host)
+      else await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
       await installMember(context, context.source, host)
     })
     return {}

@@ -5,14 +5,17 @@ import { removeClient } from '../../evm/install/install.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
 import { removeDeadMan } from '../../host/dead-man/commands.ts'
 import { claimLeft, endClaim, mayClean } from '../../host/fence/claim.ts'
+import { restoreOwnFiles } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
 import { ownDir } from '../../host/files/made.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { endRestoring } from '../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
+import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, notYet, type Step } from '../../step/step.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { hasMoved } from './moved.ts'
 import { warmUpScene } from './new-clients.ts'
 import { nextDir, nextPlace } from './next.ts'
 import { hostsThat, sidesOf } from './switch/sides.ts'
@@ -25,7 +28,14 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
   ],
   apply: async (context) => {
     if (!(await mayClean(context))) return undefined
-    await refuseStarted(context, hostsThat(context, 'comes'))
+    const coming = hostsThat(context, 'comes')
+    const moved = coming.filter((host) => hasMoved(context, host))
+    // A member that has moved has its old permit until its drop-in is installed.
+    const isLaid = await onEach(moved, (host) => fileExists(context, host, permitDropInPath(host.spec)))
+    await refuseStarted(
+      context,
+      coming.filter(({ spec }) => isLaid[spec.name] !== false),
+    )
     if (context.facts.layNew !== undefined && context.facts.settle === undefined)
       for (const [name, side] of Object.entries(await sidesOf(context)))
         if (side !== 'was') throw furtherThanJournal(`${name} has begun the switch to the new members`)
@@ -41,7 +51,12 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
       await clientCopy.undo(warming)
       await onEach(warming.peers, (host) => runOk(context, host, removeClient(host.spec, context.run)))
     }
-    await bareAgain(context, hostsThat(context, 'comes'))
+    // It has no notes of what was absent, so it keeps key and store. Without a permit it stays stopped.
+    await onEach(moved, async (host) => {
+      await runOk(context, host, restoreOwnFiles(host.spec))
+      await runOk(context, host, reloadUnits())
+    })
+    await bareAgain(context, coming)
     const edits = await endRestoring(context, hostsThat(context, 'stays'), 'remove')
     await endClaim(context)
     return edits

@@ -55,11 +55,16 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
         return notYet(`${host.spec.name}: the drop-in is still there`)
     const claimed = await claimLeft(context)
     if (claimed !== null) return notYet(claimed)
-    const { leaves, kms } = fact(context, 'check')
+    const { leaves, kms, moved = {} } = fact(context, 'check')
+    const gone = leaves.filter((one) => !Object.values(moved).includes(one))
     return done({
       ...measured,
       leftBehind: [
-        ...leaves.map(
+        ...Object.entries(moved).map(
+          ([name, old]) =>
+            `${name} runs with the files of ${old}, so keep them; give its new address to the full nodes that dial it`,
+        ),
+        ...gone.map(
           (one) =>
             `${one} is no longer a member: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'revoke its access to the KMS'}`,
         ),
