@@ -3,13 +3,14 @@ import { procedures } from '../run/procedures/all.ts'
 import { nearestKey } from '../runbook/nearest-key.ts'
 
 /**
- * The words for `--confirm`: a gate of a procedure; `forward`, which chooses the cluster at the gates of a rollback; and
- * `save`, the gate of `init` and `attach` for a home in no volume.
+ * The words for `--confirm`: a gate of a procedure; `forward`, which chooses the cluster at the gates of a rollback;
+ * `save`, the gate of `init` and `attach` for a home in no volume; and `downgrade`, for hosts that a newer evha has changed.
  */
 export const confirmable: readonly string[] = [
   ...new Set(procedures.flatMap(({ gates }) => gates)),
   'forward',
   'save',
+  'downgrade',
 ]
 
 const form = `write it as --confirm GATE=CHAIN_ID, where GATE is one of ${confirmable.join(', ')}`

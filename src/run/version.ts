@@ -1,11 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { evhaRelease } from '../base/release.ts'
 import { installedIn } from './installed.ts'
-
-/** The version in package.json. Plans and rehearsals name this one, so that they outlast a new build. */
-export const evhaRelease: string = (
-  JSON.parse(readFileSync(join(installedIn, 'package.json'), 'utf8')) as { version: string }
-).version
 
 /** script/bundle.mjs writes it, unless the commit is the release. */
 const commitFile = join(installedIn, 'dist', 'commit')

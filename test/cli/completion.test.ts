@@ -63,6 +63,7 @@ const gates = [
   'recover',
   'forward',
   'save',
+  'downgrade',
 ].map((gate) => `${gate}=`)
 const values: readonly Typed[] = [
   { words: ['evha', 'completion', ''], expected: ['bash', 'zsh', 'fish'] },

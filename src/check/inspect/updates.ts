@@ -1,6 +1,7 @@
 // A host's package updates must not restart the cluster, so evha says when a restart is due.
 
 import { reads, script, sh } from '../../base/command.ts'
+import { newerRelease, outdatedInWords, releaseFile } from '../../base/release.ts'
 import { drivesClient } from '../../evnode/execution.ts'
 import { guardFiles } from '../../host/guard/member-guard.ts'
 import { everyLabelled } from '../../host/labelled-lines.ts'
@@ -39,6 +40,7 @@ async function inspect(context: NodesContext, host: Host, isMember: boolean): Pr
     guard: isMember ? guardFiles(spec).guard : '',
     hasClient: isMember && drivesClient(spec) ? 'yes' : '',
     chain: context.runbook.chain,
+    release: releaseFile(spec.paths),
   })
   const lines = everyLabelled(await runOk(context, host, reads('look for replaced libraries', look)))
   const listed = (label: string): Listed[] =>
@@ -46,7 +48,26 @@ async function inspect(context: NodesContext, host: Host, isMember: boolean): Pr
       const [kind = '', unit = '', ...path] = line.split(' ')
       return { kind, unit, path: path.join(' ') }
     })
-  return [...exposed(spec, listed('exposed')), ...restartsDue(spec, listed('replaced'))]
+  return [
+    ...exposed(spec, listed('exposed')),
+    ...restartsDue(spec, listed('replaced')),
+    ...newer(spec, lines('release')),
+  ]
+}
+
+function newer({ name, paths }: NodeSpec, noted: readonly string[]): Finding[] {
+  const release = newerRelease(noted)
+  if (release === null) return []
+  return [
+    warns(
+      'evha-outdated',
+      name,
+      outdatedInWords(release),
+      'this evha takes the newer guards, proxies and launchers for wrong ones. It changes no host, and its watcher repairs nothing',
+      `install evha ${release} or later on this machine`,
+      `${releaseFile(paths)} says ${release}`,
+    ),
+  ]
 }
 
 const namesOf = (all: readonly Listed[]) => all.map(({ unit }) => unit).join(', ')

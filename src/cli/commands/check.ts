@@ -82,6 +82,8 @@ function nextAfter(
   { stateDir }: SharedOptions,
 ): string[] {
   const command = (words: string) => `  ${withRunbook(`evha ${words}`, runbook, stateDir)}`
+  if (findings.some(({ id }) => id === 'evha-outdated'))
+    return ['install the newer evha before you fix anything']
   const curable = findings.filter(({ fix }) => fix !== undefined).length
   if (curable > 0) return [`evha can fix ${curable} of these:`, command('check RUNBOOK --fix')]
   if (isCluster) return []
@@ -104,8 +106,15 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
     if (shared.yes) return true
     return (await askPlainly(settings, 'Apply these fixes? Type yes')) === 'yes'
   }
-  const fixed = await fixHosts(runbook, shared.stateDir, consent, terminalPassphrase(settings), (text) =>
-    talk([printable(text)]),
+  const tell = (text: string) => talk([printable(text)])
+  const mayDowngrade = shared.confirms.get('downgrade') === loadRunbook(runbook).chain
+  const fixed = await fixHosts(
+    runbook,
+    shared.stateDir,
+    consent,
+    terminalPassphrase(settings),
+    tell,
+    mayDowngrade,
   )
   const result = told(fixed.report, shared)
   const { report, ...changes } = fixed

@@ -1,9 +1,10 @@
 #!/bin/sh
 # Prints `exposed KIND UNIT` for a unit that needrestart may restart, and `replaced KIND UNIT PATH` for one whose main process
-# runs a file that is gone. $member is empty on a host that has only a proxy.
+# runs a file that is gone; and the `release` of evha that the host has noted. $member is empty on a host that has only a proxy.
 set -eu
-exemptions=$1 units=$2 member=$3 guard=$4 hasClient=$5 chain=$6
+exemptions=$1 units=$2 member=$3 guard=$4 hasClient=$5 chain=$6 release=$7
 . needrestart.sh
+[ ! -e "$release" ] || echo "release $(cat "$release")"
 # inspect KIND UNIT OWNER: the exemption is in the file of OWNER.
 inspect() {
   is_exempt "$exemptions/evha-${3#evha-}.conf" "$2" || echo "exposed $1 $2"

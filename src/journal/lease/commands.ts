@@ -1,4 +1,5 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import { evhaRelease } from '../../base/release.ts'
 import type { HeldLease } from '../../remote/under-lease.ts'
 
 /** The host's files about the lease: the `holder`, its last sign of life (`alive`), and the lease check's `lock`. */
@@ -27,6 +28,8 @@ export interface LeaseSeen {
   readonly claim: string | null
   /** The run that has taken the chain to a cluster, by the decision on the source; null if absent. */
   readonly committed: string | null
+  /** The newest evha that has changed the host; absent if only releases before 0.7.0 have. */
+  readonly release?: string
 }
 
 /** Exit codes of `takeLease`: another process was faster, or the holder is alive. */
@@ -44,6 +47,7 @@ export function parseLease(text: string): LeaseSeen {
   const [silent = '-', heard = '-'] = alive.split(' ')
   const [claimedBy = ''] = claim.split(' ')
   const [decision = '', decidedBy = ''] = decided.split(' ')
+  const [, release] = /^release (.*)/m.exec(text) ?? []
   const seconds = Number(silent)
   const isHeard = Number.isInteger(seconds)
   return {
@@ -53,6 +57,7 @@ export function parseLease(text: string): LeaseSeen {
     released: silent === 'released',
     claim: claimedBy === '-' ? null : claimedBy || null,
     committed: decision === 'committed' ? decidedBy : null,
+    ...(release === undefined ? {} : { release }),
   }
 }
 
@@ -61,7 +66,13 @@ export function parseLease(text: string): LeaseSeen {
  * not `from`. After the new epoch is written, every older command is refused. Older commands that still run get some
  * time, then they are ended, and the lease check's own lock proves them gone.
  */
-export function takeLease(dir: string, holder: Holder, from: string | null, ttlSeconds: number): Command {
+export function takeLease(
+  dir: string,
+  holder: Holder,
+  from: string | null,
+  ttlSeconds: number,
+  release = evhaRelease,
+): Command {
   return changes(
     `take the lease, epoch ${holder.epoch}`,
     sh('take-lease.sh', {
@@ -71,6 +82,7 @@ export function takeLease(dir: string, holder: Holder, from: string | null, ttlS
       line: lineOf(holder),
       from: from ?? '-',
       ttlSeconds,
+      release,
     }),
     { timeoutMs: 30_000 },
   )

@@ -1,5 +1,6 @@
 import { alreadyTaken } from '../../base/already-taken.ts'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
+import { evhaRelease, newerRelease } from '../../base/release.ts'
 import type { Finished } from '../../remote/remote.ts'
 import type { LeaseCheck } from '../../remote/under-lease.ts'
 import { realTime, type Time } from '../time.ts'
@@ -25,6 +26,8 @@ export interface LeaseRequest {
   readonly ignores?: 'committedClaim' | 'anyClaim'
   /** Hosts that are known to be lost; each question to one would cost a timeout. */
   readonly without?: readonly string[]
+  /** Is called with a newer evha that has changed the hosts, and throws unless this one may change them too. */
+  readonly onNewer?: (release: string) => void
   /** `user@workstation`. */
   readonly by: string
   /** Identifies this hold; the caller records it before it takes the lease. */
@@ -42,6 +45,8 @@ export class Lease {
   readonly #quorum: number
   readonly #leaseCheck: LeaseCheck
   readonly #time: Time
+  /** A run replaces only some files, so it never lowers the hosts' note. */
+  #release = evhaRelease
 
   /** `places` are connections that bypass the lease check, because taking the lease cannot wait for it. */
   constructor(places: readonly LeasePlace[], quorum: number, leaseCheck: LeaseCheck, time: Time = realTime) {
@@ -102,6 +107,9 @@ export class Lease {
           this.#quorum,
           seen.flatMap(({ why }) => why ?? []),
         )
+      const newer = newerRelease(seen.map((one) => one.seen?.release))
+      if (newer !== null) wanted.onNewer?.(newer)
+      this.#release = newer ?? evhaRelease
       refuseTakenChain(seen, wanted)
       const standing = standingOf(seen)
       if (standing === null) return null
@@ -122,7 +130,7 @@ export class Lease {
     signal?: AbortSignal,
   ): Promise<Failure | null> {
     try {
-      const outcome = await remote.run(takeLease(dir, holder, from, leaseSeconds), signal)
+      const outcome = await remote.run(takeLease(dir, holder, from, leaseSeconds, this.#release), signal)
       if (outcome.kind === 'unknown') return notInstalled('unreachable', outcome.message)
       if (outcome.exitCode === 0) return null
       return notInstalled('failed', `${remote.name}: ${whyNotTaken(outcome)}`)

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Writes $line as the lease's holder, then ends the commands of older holders. Its exit codes are leaseRefused in commands.ts.
+# Writes $line as the lease's holder and $release beside the lease, then ends the commands of older holders. Its exit codes are leaseRefused in commands.ts.
 set -eu
-lease=$1 epoch=$2 holder=$3 line=$4 from=$5 ttlSeconds=$6
+lease=$1 epoch=$2 holder=$3 line=$4 from=$5 ttlSeconds=$6 release=$7
 . atomic-write.sh
 . lease-alive.sh
 mkdir -p "$lease"
@@ -21,6 +21,8 @@ if [ -e "$lease/holder" ]; then
   fi
 fi
 : >>"$lease/lock"
+noted=${lease%/*}/release
+[ -e "$noted" ] && [ "$(cat "$noted")" = "$release" ] || write_atomic "$noted" "$release"
 write_atomic "$lease/holder" "$line"
 write_alive
 sync "$lease"

@@ -56,10 +56,10 @@ export async function unitFileFor(runbookPath: string, ask?: PassphraseOf): Prom
 export async function afterCheck<T>(
   runbook: LoadedRunbook,
   ask: PassphraseOf | undefined,
-  work: (preflight: Preflight) => Promise<T>,
+  work: (preflight: Preflight, context: StepContext) => Promise<T>,
   stateDir?: string,
 ): Promise<T> {
-  return withoutRun(runbook, { ask }, async (context) => work(await preflight(context, stateDir)))
+  return withoutRun(runbook, { ask }, async (context) => work(await preflight(context, stateDir), context))
 }
 
 const hookFindings = (runbook: LoadedRunbook): Finding[] =>

@@ -1,14 +1,19 @@
 import { changes } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
+import { outdated } from '../../base/release.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { isHealing, standingAfterFix } from '../../check/cures.ts'
 import { renderRedacted } from '../../remote/render.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import type { CheckReport, Cure } from '../../run/api.ts'
+import { withRunbook } from '../../run/with-runbook.ts'
 import { realWorld } from '../../run/world.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import type { Finding, Fix } from '../../step/finding.ts'
+import { orNull } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
+import { noteProxies } from '../../traffic/installed-route.ts'
+import { newerOn, noteRelease } from '../noted-release.ts'
 import { afterCheck, checkRunbook } from './check.ts'
 import { type Change, runbookChanges } from './fix-runbook.ts'
 import { cureOf, untilCured } from './look-again.ts'
@@ -61,20 +66,28 @@ async function fixRound(
   consent: (planned: readonly PlannedFix[]) => Promise<boolean>,
   ask: PassphraseOf | undefined,
   tell: (text: string) => void,
+  mayDowngrade: boolean,
 ): Promise<Round> {
   const runbook = loadRunbook(runbookPath)
   const applied = await afterCheck(
     runbook,
     ask,
-    async ({ report, reached, seen }) => {
+    async ({ report, reached, seen }, whole) => {
+      const context = { ...whole, nodes: whole.nodes.filter((host) => reached.includes(host)) }
       const all = [
         ...report.findings.flatMap((finding) => changeFor(finding, reached)),
         ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
       ]
       const planned = all.map(({ apply: _, ...listed }) => listed)
-      if (planned.length === 0 || !(await consent(planned))) return { report, planned, done: null }
+      const newer = await newerOn(context)
+      if (newer !== null && !mayDowngrade)
+        throw outdated(newer, withRunbook('evha check RUNBOOK --fix', runbookPath, stateDir), runbook.chain)
+      const applies = planned.length > 0 && (await consent(planned))
+      if (applies || (newer !== null && planned.length === 0)) await noteRelease(context)
+      if (!applies) return { report, planned, done: null }
       const done: DoneFix[] = []
       for (const { apply, ...listed } of all) done.push({ ...listed, failed: (await apply())?.why ?? null })
+      if (done.every(({ failed }) => failed === null)) await orNull(context, () => noteProxies(context))
       return { report, planned, done }
     },
     stateDir,

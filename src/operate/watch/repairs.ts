@@ -1,5 +1,6 @@
 import { changes, sh } from '../../base/command.ts'
 import { failureOf } from '../../base/errors.ts'
+import { outdatedInWords } from '../../base/release.ts'
 import type { WatchEvent } from '../../check/watch/events.ts'
 import { ageMs } from '../../check/watch/readings.ts'
 import { graceMs, whyNoRepair } from '../../check/watch/repair-rule.ts'
@@ -20,6 +21,7 @@ import { withRunbook } from '../../run/with-runbook.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { Host, StepContext } from '../../step/step.ts'
 import type { AskedRepair } from '../../steps/repair/facts.ts'
+import { newerOn } from '../noted-release.ts'
 import { repeat } from './session.ts'
 
 export interface RepairOptions {
@@ -90,6 +92,7 @@ export class Repairs {
     const view = this.#options.view()
     const why =
       whyNoRepair(view, node, this.#outSinceMs.get(node) ?? view.atMs) ??
+      (await this.#outdated()) ??
       (await this.#otherRun()) ??
       (await this.#claim(host))
     if (why !== null) {
@@ -100,6 +103,12 @@ export class Repairs {
     await this.#repair({ node, without, isUnattended: true })
     this.#outSinceMs.delete(node)
     return true
+  }
+
+  /** The run would refuse too, but only after it has been counted and opened. */
+  async #outdated(): Promise<string | null> {
+    const newer = await newerOn(this.#context)
+    return newer === null ? null : `${outdatedInWords(newer)}; install that version for the watcher`
   }
 
   async #otherRun(): Promise<string | null> {

@@ -270,7 +270,8 @@ async function withHosts(
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock, isAbort))
     run = withBudget(run, options)
-    runLease = new RunLease(run, hosts, leaseCheck, world, tell, known, isAbort)
+    const mayDowngrade = options.confirms.get('downgrade') === run.runbook.chain
+    runLease = new RunLease(run, hosts, leaseCheck, world, tell, known, isAbort, mayDowngrade)
     return await work({ run, hosts, others, runLease })
   } catch (error) {
     run.log.problem(failureOf(error).message)

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Failure } from '../../base/errors.ts'
+import { outdated } from '../../base/release.ts'
 import { whoDrives } from '../../host/who.ts'
 import { JournalCopies } from '../../journal/copies/copies.ts'
 import { leaseDir, renewLease } from '../../journal/lease/commands.ts'
@@ -12,6 +13,7 @@ import { abortNeedsOneHost } from '../../machine/way-out.ts'
 import type { LeaseCheck } from '../../remote/under-lease.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { commandOn } from '../command-on.ts'
 import { procedureIn } from '../procedures/procedure-in.ts'
 import type { OpenRun } from '../state/open-run.ts'
 import { snapshotOf } from '../state/rebuild.ts'
@@ -51,6 +53,7 @@ export class RunLease {
   readonly #quorum: number
   readonly #world: Pick<World, 'clock' | 'random'>
   readonly #tell: (text: string) => void
+  readonly #onNewer: (release: string) => void
   #heartbeat: Heartbeat | null = null
   readonly #known: ReadonlyMap<string, number>
   #copies: JournalCopies | null = null
@@ -68,7 +71,12 @@ export class RunLease {
     tell: (text: string) => void,
     known: ReadonlyMap<string, number>,
     isAbort = false,
+    mayDowngrade = false,
   ) {
+    this.#onNewer = (newer) => {
+      const command = commandOn(isAbort ? 'abort' : 'resume', run.files.run, run.stateDir)
+      if (!mayDowngrade) throw outdated(newer, command, run.runbook.chain)
+    }
     this.#known = known
     this.#quorum = hostsNeeded(run.journal.records, run.runbook, isAbort)
     this.#isFound = known.size >= this.#quorum
@@ -127,6 +135,7 @@ export class RunLease {
           ? {}
           : { ignores: procedure.rank === 'upkeep' ? 'committedClaim' : 'anyClaim' }),
         without: lost,
+        onNewer: this.#onNewer,
         by: whoDrives(),
         holder,
         dead: this.#remember(holder),

@@ -1,8 +1,8 @@
+import { evhaRelease } from '../../base/release.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { graphHash } from '../graph-hash.ts'
 import { migration } from '../procedures/migrate.ts'
-import { evhaRelease } from '../version.ts'
 import type { Subject } from './rehearsal-record.ts'
 
 /** The facts of a run that a rehearsal can cover. */

@@ -126,6 +126,16 @@ day('a watcher repairs nothing beside a run that waits, here or on another works
   expect(today.isUp(out)).toBe(false)
 })
 
+day('a watcher leaves a member alone that a newer evha has changed', async (today) => {
+  await today.migrated()
+  const [out = ''] = followers(today)
+  await today.does(today.writer, 'echo 99.0.0 > /var/lib/evha/release')
+  await stop(today, out)
+  const said = await watched(today, mayRepair, () => today.wait(minutes(2)))
+  expect(said).toContain(`${out} is not repaired: evha 99.0.0 has changed these hosts`)
+  expect(said).not.toContain('repairing')
+})
+
 day("a watcher's repair that fails, or is killed, leaves no run in the operator's way", async (today) => {
   await today.migrated()
   const [out = ''] = followers(today)
