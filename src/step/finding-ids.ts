@@ -98,6 +98,7 @@ export const findingIds = [
   'environment-differs',
   'environment-missing',
   'environment-pattern',
+  'evha-outdated',
   'fee-recipient',
   'fence-missing',
   'file-exists',
