@@ -10,6 +10,7 @@ import { changesOf, filesOf } from '../hosts/files.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf } from '../hosts/hosts.ts'
+import { withoutRunbook } from '../hosts/without-runbook.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { check, ends, goesAlone, killedAfter, migrates, runs } from '../site/operator.ts'
@@ -34,9 +35,11 @@ const setUps = {
   compose: onHosts(5, { compose: true }),
   evm: onHosts(5, { evm: true }),
   'other-state': onHosts(3, {}),
+  moved: onHosts(3, { intake: '127.0.0.1:9090' }),
 }
 
 journey('cluster life', { setUps }, (stage, setUp) => {
+  if (setUp === 'moved') return withoutRunbook(stage)
   if (setUp === 'new-chain') {
     stage(
       'no node starts before the gate of a bootstrap, and an abort leaves nothing',
