@@ -34,7 +34,8 @@ export async function markCutOff(
     return unreadRaftLog === undefined ? one : { ...one, unreadRaftLog }
   }
   const head = highestHead(members)
-  // New Raft directories of a lazy chain hold no block. A log that is written fast may be unreadable, and has the head.
+  // New Raft directories of a lazy chain hold no block. A log that is written during the read has no known height,
+  // but the leader reaches it.
   const wanted = Math.min(head, Math.max(0, ...logged.map((height) => height ?? head)))
   const has = (height: number | null) => height === null || height >= wanted
   return Promise.all(

@@ -29,12 +29,12 @@ export const joiningNear =
     })
   }
 
-/** The highest block in the Raft log of a node, among its last `entries`; null when none can be read. */
+/** The highest block in the Raft log of a node, among its last `entries`; null when the log is damaged or was written meanwhile. */
 export async function highestInRaftLogOf(
   context: CommonContext,
   host: Host,
   entries?: number,
-  ifReused?: 0,
+  ifWritten?: 0,
 ): Promise<number | null> {
   const of = { says: 'read the last entries of the Raft log', dir: host.spec.raftDir, outputBytesMax }
   const asked = (ranges: readonly Range[]) =>
@@ -50,7 +50,7 @@ export async function highestInRaftLogOf(
     joiningNear(async (ranges) => (await asked(ranges)).map((piece) => piece?.bytes ?? Buffer.alloc(0))),
     file.size,
     entries,
-    ifReused,
+    ifWritten,
   )
 }
 

@@ -141,12 +141,29 @@ test('a log whose pages refer to each other in a circle has an end', async () =>
   expect(read).toBeLessThan(5_000 * pageBytes)
 })
 
+/** The node ends a transaction right after the first look at the meta pages, and the tree has other pages then. */
+function writtenMeanwhile(before: Buffer, after: Buffer): ReadRanges {
+  after.writeBigUInt64LE(6n, 64)
+  let file = before
+  return async (ranges) => {
+    const parts = ranges.map(({ at, length }) => file.subarray(at, at + length))
+    if (ranges.some(({ at, length }) => at + length > pageBytes)) file = after
+    return parts
+  }
+}
+
 test('a root page that the running node has reused for entries makes the log unknown, not empty', async () => {
   const file = bolt([entry(7, 10)])
   file.copy(file, 2 * pageBytes, 3 * pageBytes)
   expect((await highestIn(file)).height).toBeNull()
-  const read: ReadRanges = async (ranges) => ranges.map(({ at, length }) => file.subarray(at, at + length))
-  expect(await highestInRaftLog(read, file.length, 1, 0)).toBe(0)
+  expect(await highestInRaftLog(writtenMeanwhile(bolt([entry(7, 10)]), file), file.length, 1, 0)).toBe(0)
+  // Where no node writes, the same page is damage.
+  expect(await highestInRaftLog(writtenMeanwhile(file, file), file.length, 1, 0)).toBeNull()
+})
+
+test('a page that the running node has reused for older entries gives no height', async () => {
+  const [before, after] = [bolt([entry(1657, 10)]), bolt([entry(1561, 10)])]
+  expect(await highestInRaftLog(writtenMeanwhile(before, after), before.length)).toBeNull()
 })
 
 test('ranges that lie close together are read as one, and each gets its own bytes', async () => {

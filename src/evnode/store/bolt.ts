@@ -33,19 +33,49 @@ interface Page {
 /** Why a file is not a valid bolt file. */
 export class NotBolt extends Error {}
 
-/** A running node has reused the root page for its entries, between two reads. */
-export class RootReused extends NotBolt {}
+/** A running node has written the file while it was read. */
+export class WrittenMeanwhile extends NotBolt {}
+
+interface Wanted {
+  readonly max: number
+  readonly headBytes: number
+}
+
+interface Meta {
+  readonly pageBytes: number
+  readonly root: number
+  readonly transaction: bigint
+}
 
 /**
  * The last `max` entries of a bucket, the newest first, with the first `headBytes` of each value; empty when there is
- * no such bucket. Throws NotBolt for bytes that are not a bolt file.
+ * no such bucket. Throws NotBolt for bytes that are not a bolt file. The file must not change meanwhile.
  */
-export async function lastEntries(
+export const lastEntries = async (read: ReadRanges, bucket: string, wanted: Wanted): Promise<Buffer[]> =>
+  entriesBelow(await newestMeta(read), read, bucket, wanted)
+
+/**
+ * The same for a file that may change; it throws WrittenMeanwhile then. Bolt reuses the pages of a tree as soon as the
+ * next transaction has ended, and a reused page looks like any other. So only the number of the transaction tells.
+ */
+export async function lastEntriesAtRest(read: ReadRanges, bucket: string, wanted: Wanted): Promise<Buffer[]> {
+  const meta = await newestMeta(read)
+  const [entries] = await Promise.allSettled([entriesBelow(meta, read, bucket, wanted)])
+  if (entries.status === 'fulfilled' || isDamage(entries.reason))
+    if ((await newestMeta(read)).transaction !== meta.transaction) throw new WrittenMeanwhile()
+  if (entries.status === 'rejected') throw entries.reason
+  return entries.value
+}
+
+/** The error is about the file's bytes, and not about the way to them. */
+export const isDamage = (thrown: unknown) => thrown instanceof NotBolt || thrown instanceof RangeError
+
+async function entriesBelow(
+  { pageBytes, root }: Meta,
   read: ReadRanges,
   bucket: string,
-  { max, headBytes }: { readonly max: number; readonly headBytes: number },
+  { max, headBytes }: Wanted,
 ): Promise<Buffer[]> {
-  const { pageBytes, root } = await newestMeta(read)
   const top = await rootOf(read, pageBytes, root, bucket)
   if (top === null) return []
   const found: { readonly value: Range; readonly head: Buffer | null }[] = []
@@ -68,14 +98,15 @@ export async function lastEntries(
 }
 
 /** Two pages take turns in naming the root of the tree; the one of the later transaction counts. */
-async function newestMeta(read: ReadRanges): Promise<{ readonly pageBytes: number; readonly root: number }> {
-  const [first = Buffer.alloc(0)] = await read([{ at: 0, length: 4096 }])
+async function newestMeta(read: ReadRanges): Promise<Meta> {
+  const [first = Buffer.alloc(0)] = await read([{ at: 0, length: 4096 + 80 }])
   const pageBytes = first.length >= 80 && first.readUInt32LE(16) === magic ? first.readUInt32LE(24) : 4096
-  const [second = Buffer.alloc(0)] = await read([{ at: pageBytes, length: 80 }])
+  const [second = Buffer.alloc(0)] =
+    pageBytes === 4096 ? [first.subarray(4096)] : await read([{ at: pageBytes, length: 80 }])
   const metas = [first, second].filter((page) => page.length >= 80 && page.readUInt32LE(16) === magic)
   const newest = metas.toSorted((a, b) => (a.readBigUInt64LE(64) < b.readBigUInt64LE(64) ? 1 : -1))[0]
   if (newest === undefined || pageBytes < 512 || pageBytes > 1 << 20) throw new NotBolt('it is no bolt file')
-  return { pageBytes, root: Number(newest.readBigUInt64LE(32)) }
+  return { pageBytes, root: Number(newest.readBigUInt64LE(32)), transaction: newest.readBigUInt64LE(64) }
 }
 
 /** The first page of a bucket; null when there is no such bucket. */
@@ -90,7 +121,7 @@ async function rootOf(
   for (let i = 0; i < page.count; i++) {
     // Raft's two buckets fit one leaf.
     if (page.flags !== isLeaf || bytes.readUInt32LE(headerBytes + i * elementBytes) !== isBucket)
-      throw new RootReused('its root names no buckets')
+      throw new NotBolt('its root names no buckets')
     const { at, key } = placeOf(page, i)
     if (bytes.toString('latin1', key, at) !== bucket) continue
     const first = Number(bytes.readBigUInt64LE(at))

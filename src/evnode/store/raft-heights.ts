@@ -1,6 +1,6 @@
 import { objectOr } from '../json.ts'
 import { readVarint } from '../wire.ts'
-import { lastEntries, NotBolt, type ReadRanges, RootReused } from './bolt.ts'
+import { isDamage, lastEntriesAtRest, type ReadRanges, WrittenMeanwhile } from './bolt.ts'
 import { bytesOfField } from './msgpack.ts'
 
 /** The file of a node's Raft log, in its Raft directory (node.md: Raft directory). */
@@ -19,22 +19,23 @@ const textBytes = 256 * 1024
 /**
  * The highest block in the last entries of a node's Raft log, committed or not; 0 if they have no block. A leader's
  * block is in the logs of a majority before it is in any store. null for a file that cannot be read as such a log.
+ * `ifWritten` is the answer when the node wrote the file meanwhile.
  */
 export async function highestInRaftLog(
   read: ReadRanges,
   fileBytes: number,
   max = entriesMax,
-  ifReused: 0 | null = null,
+  ifWritten: 0 | null = null,
 ): Promise<number | null> {
   if (fileBytes === 0) return 0
   const [first = Buffer.alloc(0)] = await read([{ at: 0, length: 1 }])
   if (first.toString('latin1') === '{') return highestInText(read, fileBytes)
   try {
-    const heads = await lastEntries(read, 'logs', { max, headBytes })
+    const heads = await lastEntriesAtRest(read, 'logs', { max, headBytes })
     return Math.max(0, ...heads.map(heightIn))
   } catch (thrown) {
-    if (thrown instanceof RootReused) return ifReused
-    if (thrown instanceof NotBolt || thrown instanceof RangeError) return null
+    if (thrown instanceof WrittenMeanwhile) return ifWritten
+    if (isDamage(thrown)) return null
     throw thrown
   }
 }
