@@ -25,7 +25,7 @@ export interface Cause {
 }
 
 /** Heights, ports and hashes differ from start to start. */
-const kindOf = (error: string) => error.replace(/[\da-fx]*\d[\da-fx]*/gi, '')
+export const kindOf = (error: string) => error.replace(/[\da-fx]*\d[\da-fx]*/gi, '')
 
 /** The ends of one node's processes, as a wait meets them. */
 export class Ends {

@@ -4,6 +4,7 @@ import { inspectSurroundings } from '../../src/check/preflight/as-member/surroun
 import { findUnmounted } from '../../src/check/preflight/mounts.ts'
 import { findStarters } from '../../src/check/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/check/preflight/survey.ts'
+import { findFiles } from '../../src/cluster/member/missing-files.ts'
 import { findSharers } from '../../src/cluster/member/version/shared-files.ts'
 import { askedFlags, neededFlags } from '../../src/evnode/version.ts'
 import { inspectBinary } from '../../src/host/binary.ts'
@@ -24,6 +25,7 @@ import { directScripts } from './direct.ts'
 import { parentOf } from './files.ts'
 import { HostGround } from './ground.ts'
 import type { Job, SimHost } from './host.ts'
+import { missingFiles } from './missing-files.ts'
 import { spawn } from './programs.ts'
 import { textOf } from './script-text.ts'
 import { sha256 } from './sha256.ts'
@@ -61,6 +63,7 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     [textOf(inspectUpkeep(spec)), upkeep],
     [textOf(surveyResources(spec, '')), ground],
     [textOf(findStarters(spec)), starters],
+    [textOf(findFiles(spec)), missingFiles],
     [textOf(takeSnapshot(spec)), snapshot],
     [textOf(emptiedIn(spec)), () => ok()],
     [textOf(inspectSize(spec)), () => ok('65536\n')],

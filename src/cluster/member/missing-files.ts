@@ -1,8 +1,7 @@
 // What a member lacks for its next start. `check` and `repair` ask the same question.
 import { reads, sh } from '../../base/command.ts'
-import { fileNames } from '../../evnode/home.ts'
-import { raftLogName } from '../../evnode/store/raft-heights.ts'
-import { lockDir } from '../../host/files/tree.ts'
+import { dataDirName, fileNames } from '../../evnode/home.ts'
+import { databaseDirs } from '../../evnode/store/store.ts'
 import { configPath, genesisPath, nodeKeyPath, signerFiles } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 
@@ -11,20 +10,44 @@ export const markPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/r
 /** Exists while its execution client is far from the head or ahead of the store. */
 export const clientMarkPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/repair.client`
 
-/** Prints the names of missing files without which a member cannot start. */
-export const findFiles = (spec: NodeSpec) =>
-  reads(
+export const passphraseName = 'passphrase'
+
+/** The files that a start reads beside the store and the Raft directory, each with its name. */
+export function startFilesOf(spec: NodeSpec): (readonly [name: string, path: string])[] {
+  const { passphraseFile = '', kms } = spec
+  // A unit makes a file below these anew at each start.
+  const hasPassphrase = kms === undefined && /^\/(?!(run|dev|proc)\/)/.test(passphraseFile)
+  return [
+    [fileNames.config, configPath(spec)],
+    [fileNames.genesis, genesisPath(spec)],
+    ...signerFiles(spec).map((path) => [fileNames.signer, path] as const),
+    [fileNames.nodeKey, nodeKeyPath(spec)],
+    ...(hasPassphrase ? [[passphraseName, passphraseFile] as const] : []),
+  ]
+}
+
+/**
+ * Prints `file NAME`, `store` and `raft` for what is missing or damaged, `file /PATH` for what the unit's user cannot
+ * read, and `half` and `client` for a repair's marks. `runs`: the node has opened its databases.
+ */
+export function findFiles(spec: NodeSpec, runs = true) {
+  const { unit, home, db, raftDir: raft } = spec
+  const [lock, second = ''] = databaseDirs({ home, dbPath: dataDirName, db })
+  return reads(
     'look for its configuration, store and Raft directory',
     sh(
       'find-missing-files.sh',
       {
-        lock: lockDir(spec),
-        raft: `${spec.raftDir}/${raftLogName}`,
+        unit,
+        runs: runs ? 'yes' : '',
+        home,
+        lock,
+        second,
+        raft,
         half: markPath(spec),
         led: clientMarkPath(spec),
       },
-      ...[fileNames.config, configPath(spec), fileNames.genesis, genesisPath(spec)],
-      ...signerFiles(spec).flatMap((path) => [fileNames.signer, path]),
-      ...[fileNames.nodeKey, nodeKeyPath(spec)],
+      ...startFilesOf(spec).flat(),
     ),
   )
+}

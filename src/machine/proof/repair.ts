@@ -11,6 +11,8 @@ export interface OneSick {
   /** The run that refuses every start of the member until it releases it. */
   readonly held: Run | null
   readonly up: boolean
+  /** The others alone have committed a block since it last ran, so its votes no longer count. */
+  readonly outvoted: boolean
   /** Its old store, an incomplete copy, or a complete one. */
   readonly store: 'own' | 'half' | 'copied'
   /** Its old directory with entries for the old store, none, or a new one that names the members and has no entry. */
@@ -75,6 +77,11 @@ const laws: readonly Law<OneSick>[] = [
     breaks: (_, { to: { world }, by }) => by !== null && world.raft === 'none' && world.up,
   },
   {
+    name: 'forgottenVote',
+    broken: 'the Raft directory of the member is set aside while its votes may still count',
+    breaks: ({ world }, { to }) => world.raft !== 'none' && to.world.raft === 'none' && !world.outvoted,
+  },
+  {
     name: 'twoOnOneClient',
     broken: 'the member runs, or can be started, while another node drives its execution client',
     breaks: (_, { to: { world } }) => world.led && (world.up || world.held === null),
@@ -100,8 +107,14 @@ export const repair: Subject<OneSick> = {
         acts('the member is held and stopped', (world, { run }) => [
           { ...world, held: run, up: false, led: false },
         ]),
+        acts('the others alone commit a block', (world, size) =>
+          given(world.held !== null && good(world, size) >= size.quorum, () => ({
+            ...world,
+            outvoted: true,
+          })),
+        ),
       ],
-      done: (world, { run }) => when(isOwn(world, run), { lacks: lacks(world) }),
+      done: (world, { run }) => when(isOwn(world, run) && world.outvoted, { lacks: lacks(world) }),
     },
     copyStore: {
       needs: 'repair',
@@ -160,7 +173,7 @@ export const repair: Subject<OneSick> = {
         changes(
           'the member is let go and started',
           (world, run) => world.held === null || isOwn(world, run),
-          () => ({ held: null, up: true, led: false }),
+          () => ({ held: null, up: true, outvoted: false, led: false }),
         ),
       ],
       done: ({ held }) => when(held === null),
@@ -186,7 +199,16 @@ export const repair: Subject<OneSick> = {
     },
   ],
   granted: { refusesOld: true, wholeJournal: true },
-  start: { away: 0, held: null, up: false, store: 'own', raft: 'own', client: 'own', led: false },
+  start: {
+    away: 0,
+    held: null,
+    up: false,
+    outvoted: false,
+    store: 'own',
+    raft: 'own',
+    client: 'own',
+    led: false,
+  },
   laws,
   goal: 'repaired',
   owes: {

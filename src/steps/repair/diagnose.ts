@@ -16,11 +16,12 @@ import type { Diagnosis } from './facts.ts'
 /** A member that is out, by its host and the other members. */
 export interface RepairInspection {
   readonly unit: UnitState
-  /** Missing files of its configuration, by name. */
+  /** Missing or damaged files of its configuration, by name. */
   readonly lacks: readonly string[]
+  readonly lacksPassphrase: boolean
   /** null also when its files cannot be read. */
   readonly damage: ConfigDamage | null
-  /** Directories with files that the user of its unit cannot write. */
+  /** Files that the user of its unit cannot read, and directories with files that it cannot write. */
   readonly unwritable: readonly string[]
   /** It runs as a single sequencer, or may have done so. */
   readonly ranAlone: boolean
@@ -42,7 +43,7 @@ export interface RepairInspection {
   readonly client: ClientInspection | null
   /** DA has pruned blocks that it has not seen there, and another member has seen them. */
   readonly hasLostDa: boolean
-  /** It votes and has every block. */
+  /** `check` counts its vote. */
   readonly isIn: boolean
 }
 
@@ -58,7 +59,7 @@ export interface Reach {
 
 /** The worst problem of a member; null when it has none. */
 export function diagnose(look: RepairInspection, others: Reach): Diagnosis | null {
-  const node = withConfig(look, withOwner(look, others))
+  const node = withPassphrase(look, withConfig(look, withOwner(look, others)))
   if (look.client === null) return node
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
   const hasRefused = notReplaced.test(look.words) || storeIsOther(look.words)
@@ -93,8 +94,14 @@ function withOwner(given: RepairInspection, others: Reach): Diagnosis | null {
   const look = unwritable.length > 0 && /permission denied/i.test(words) ? { ...given, words: '' } : given
   const other = ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look)
   if (unwritable.length === 0) return other
-  const says = `its user cannot write files in ${unwritable.join(', ')}`
+  const says = `its user cannot use ${unwritable.join(', ')}`
   return { cure: 'start', ...other, says: other === null ? says : `${says}; ${other.says}`, givesFiles: true }
+}
+
+function withPassphrase({ lacksPassphrase }: RepairInspection, other: Diagnosis | null): Diagnosis | null {
+  if (!lacksPassphrase) return other
+  const says = ['its passphrase file is gone or empty', ...(other === null ? [] : [other.says])].join('; ')
+  return { cure: 'start', ...other, says, getsPassphrase: true }
 }
 
 /** Every cure restores the configuration first. */
@@ -124,9 +131,9 @@ function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): 
   if (look.isHalf) return store('the copy of its store was interrupted')
   if (!hasStore)
     return store(
-      `its store is gone${lacks.length === 0 ? '' : `, and so ${areIn(lacks)} ${lacks.join(', ')}`}`,
+      `its store is ${lacks.length === 0 ? 'gone or damaged' : `gone, and so ${areIn(lacks)} ${lacks.join(', ')}`}`,
     )
-  if (lacks.length > 0) return store(`${lacks.join(', ')} ${areIn(lacks)} gone`)
+  if (lacks.length > 0) return store(`${lacks.join(', ')} ${areIn(lacks)} gone or damaged`)
   if (look.ranAlone) return store('its store may hold blocks that it has signed alone')
   if (differsAt !== null) return store(`its block ${differsAt} differs from that of the other nodes`)
   if (storeIsOther(words))
@@ -150,7 +157,7 @@ function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): 
 
 function ofRaft({ hasRaft, foreign, words }: RepairInspection): Diagnosis | null {
   const raft = (says: string): Diagnosis => ({ says, cure: 'raft' })
-  if (!hasRaft) return raft('its Raft directory is gone')
+  if (!hasRaft) return raft('its Raft directory is gone or damaged')
   if (foreign.length > 0) return raft(`its Raft directory names other members: ${foreign.join(', ')}`)
   if (memberNeverIn(words))
     return raft('it exits at every start, because its Raft directory names no members')
@@ -168,7 +175,7 @@ function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
   const out = (says: string): Diagnosis =>
     words === '' ? start(says) : { ...start(`${says}; it said: ${words}`), hasError: true }
   if (unit.active !== 'active') return out(`its unit ${stands[unit.active] ?? `is ${unit.active}`}`)
-  if (!isIn) return out('its unit runs, but the node does not become healthy')
+  if (!isIn) return { ...out('its unit runs, but the node does not become healthy'), restarts: true }
   if (unit.unitFileState === 'disabled') return start('its unit is disabled: a reboot would not start it')
   return null
 }

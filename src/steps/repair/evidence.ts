@@ -1,13 +1,13 @@
 import { blocked } from '../../base/errors.ts'
+import { queuedTransactions } from '../../chain/queue.ts'
 import { findCluster } from '../../cluster/found.ts'
 import { copiedImageRows } from '../../cluster/member/install-container.ts'
+import { probeMember } from '../../cluster/members.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
-import { explainError } from '../../evnode/log/errors.ts'
 import { inspectResources } from '../../host/inspect.ts'
 import { raftMembers } from '../../host/members.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
-import { stuck } from '../../step/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../../step/step.ts'
 import { clientKeptAt, clientPlace } from './client-aside.ts'
 import { type ClientNeed, replayText } from './client-diagnosis.ts'
@@ -50,12 +50,17 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
     const { donorRows = [], ...next } = await withCopy(
       context,
       found,
-      notTried(context, diagnosis ?? { says: 'it is healthy now', cure: 'start' }),
+      diagnosis ?? { says: 'it is healthy now', cure: 'start' },
     )
-    const { says, cure, client, copyOn, restores, givesFiles } = next
-    const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
+    const { says, cure, client, copyOn, restores, givesFiles, getsPassphrase } = next
+    const copy =
+      cure === 'store' || cure === 'client'
+        ? [await queueRow(context), ...(await roomFor(context, cure))]
+        : []
     const others = othersOf(context).map((host) => host.spec.name)
     const isBare = (await unitStateOn(context, member)).load !== 'loaded'
+    const handsOver = cure !== 'start' && (await probeMember(context, member)).isLeader
+    const who = handsOver ? `${spec.name} leads, and hands over first` : leadsInWords(leader)
     return done({
       ...next,
       digest: boundDigest({
@@ -67,40 +72,30 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
         copyOn: copyOn ?? '',
         ...(restores ? { restores } : {}),
         ...(givesFiles ? { givesFiles } : {}),
+        ...(getsPassphrase ? { getsPassphrase } : {}),
       }),
       evidence: [
         [spec.name, says],
         [
           'the repair',
-          `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `make ${found.user} the owner of those files; ` : ''}${does[cure]}`,
+          `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `make ${found.user} the owner of those files; ` : ''}${getsPassphrase ? "copy another member's passphrase; " : ''}${does[cure]}`,
         ],
         ...clientRows({ ...next, donorRows }, replayMsIn(context)),
         ...(isBare ? await copiedImageRows(context, withoutMember(context).source) : []),
-        ...room,
-        ['the others', `${others.join(', ')} keep running; ${leadsInWords(leader)}, block ${head}`],
+        ...copy,
+        ['the others', `${others.join(', ')} keep running; ${who}, block ${head}`],
         ...(cure === 'start' && !restores ? [] : [['set aside', setAsideIn(context, next)] as const]),
       ],
     })
   },
 }
 
-/** A cure is not repeated in the same run. A node without any error gets a stronger one; any other needs a human. */
-function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
-  const { tried = [], why = '' } = context.facts.seeBack ?? {}
-  if (!tried.includes(diagnosis.cure)) return diagnosis
-  const { name, unit } = memberOf(context).spec
-  if (
-    diagnosis.cure === 'start' &&
-    diagnosis.client === undefined &&
-    diagnosis.hasError === undefined &&
-    !tried.includes('raft')
-  )
-    return { ...diagnosis, cure: 'raft' }
-  const said = why || diagnosis.says
-  const cure =
-    explainError(said)?.cure ??
-    `evha knows no fix for this; read more on ${name}: \`journalctl -u ${unit} -n 50\``
-  throw stuck(`${name} was repaired and is still not healthy: ${said}`, `${cure}; then \`evha resume\``)
+/** A store's queue has what its node accepted as the leader and put into no block (node.md: Queue). */
+async function queueRow(context: RepairContext): Promise<readonly [string, string]> {
+  const queued = await queuedTransactions(context, memberOf(context))
+  if (typeof queued !== 'number')
+    return ['its queue', `not counted (${queued.unknown}); transactions that wait there are lost`]
+  return ['its queue', queued === 0 ? 'empty' : `transactions that are lost with its store: ${queued}`]
 }
 
 type Next = Diagnosis & { readonly copyOn?: string; readonly donorRows?: DonorChoice['donorRows'] }

@@ -1,4 +1,4 @@
-import { blocked } from '../../base/errors.ts'
+import { blocked, type EvhaError } from '../../base/errors.ts'
 import { raftLinkFindings } from '../../check/preflight/links.ts'
 import { mountFindings } from '../../check/preflight/mounts.ts'
 import { roomFindings } from '../../check/preflight/resource-findings.ts'
@@ -7,21 +7,28 @@ import { pointless } from '../../cluster/found.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
 import { replayPace } from '../../evm/client-behind.ts'
+import { explainError } from '../../evnode/log/errors.ts'
 import { inspectResources } from '../../host/inspect.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { refuseBlocked } from '../../step/finding.ts'
+import { stuck } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import { clientPlace, knownOfClient } from './client-aside.ts'
 import { diagnose, whyNeedsPerson } from './diagnose.ts'
 import type { Diagnosis, RepairFacts } from './facts.ts'
 import { inspectDamage } from './inspect.ts'
+import { nextCure, nextUnattendedCure } from './next-cure.ts'
+import { refuseOtherCauses } from './other-causes.ts'
 import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 
 /** The time for a client to replay a block, from earlier runs. */
 export const replayMsIn = ({ seen }: Pick<RepairContext, 'seen'>): number =>
   replayPace({ facts: {}, seen }).slowMsPerBlock
 
-/** The problem of the member; null when it has none. Reads only. */
+/** A member that is healthy whenever evha looks, and never stays so, gets no more rounds than these. */
+const roundsMax = 8
+
+/** The problem of the member, with a cure that this run has not tried; null when it has no problem. Reads only. */
 export async function examine(
   context: RepairContext,
   found: RepairFacts['check'],
@@ -43,8 +50,32 @@ export async function examine(
     blockTimeMs,
     replayMsPerBlock: replayMsIn(context),
   })
-  if (diagnosis !== null) refuseUnhealable(memberOf(context), diagnosis, found)
-  return diagnosis
+  const tried = context.facts.seeBack ?? { tried: [], why: '' }
+  if (diagnosis === null && tried.tried.length < roundsMax) return null
+  const next =
+    diagnosis && (isUnattended ? nextUnattendedCure(diagnosis, tried) : nextCure(diagnosis, tried, head))
+  if (next !== diagnosis && !isUnattended) await refuseOtherCauses(context, damage.words)
+  if (next === null) throw stillOut(context, tried.why || damage.words)
+  refuseUnhealable(memberOf(context), next, found)
+  if (next.getsPassphrase && context.runbook.copy.passphrase !== true)
+    throw blocked(
+      `${node}: ${next.says}`,
+      `copy ${memberOf(context).spec.passphraseFile} from another member, mode 0600 and for the node's user, or set copy.passphrase: true in the runbook; then type the command again`,
+    )
+  return next
+}
+
+function stillOut(context: RepairContext, said: string): EvhaError {
+  const { name, unit } = memberOf(context).spec
+  const message = `${name} was repaired and is still not healthy: ${said}`
+  if (askedOf(context).isUnattended) return stuck(message, `\`evha repair RUNBOOK ${name}\` goes further`)
+  const cure =
+    explainError(said)?.cure ??
+    `its data is new, so compare its binary, unit and evnode.yaml with another member's, and read on ${name}: \`journalctl -u ${unit} -n 50\``
+  return stuck(
+    message,
+    `${cure}; then \`evha resume\`. To give up this host: \`evha abort\`, write another one into the runbook, then \`evha replace RUNBOOK\``,
+  )
 }
 
 /**

@@ -23,12 +23,16 @@ export interface Diagnosis {
   /** A clause: `its Raft directory is gone`. */
   readonly says: string
   readonly cure: Cure
-  /** Its node has logged an error, so a start that fails needs a human, not a stronger cure. */
+  /** Its node has logged an error, so after a start that fails a watcher tries no stronger cure. */
   readonly hasError?: true
+  /** Its node runs and is out, so a start must first end it. */
+  readonly restarts?: true
   /** Its unit and evnode.yaml are made a member's again, before the cure. */
   readonly restores?: true
   /** Its store and Raft directory are given to the user of its unit, before the cure. */
   readonly givesFiles?: true
+  /** It gets the passphrase of another member, before the cure. */
+  readonly getsPassphrase?: true
   /** What its execution client needs; absent when it needs nothing. */
   readonly client?: ClientNeed
   /** How many blocks its execution client lacks; absent on a chain without clients. */
@@ -64,6 +68,8 @@ export interface RepairFacts extends CopyFacts {
     readonly why: string
     /** The cures already used in this run. */
     readonly tried: readonly Cure[]
+    /** This run has replaced the data of its execution client. */
+    readonly hasNewClient?: true
     readonly voting: readonly string[]
     readonly head: number
   }

@@ -1,8 +1,12 @@
 import { changes, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
+import { clusterOf } from '../../cluster/found.ts'
+import { waitUntilHealthy } from '../../cluster/healthy.ts'
+import { copyPassphrase } from '../../cluster/member/copy-environment.ts'
 import { installMember } from '../../cluster/member/install-member.ts'
 import { findFiles } from '../../cluster/member/missing-files.ts'
 import { restoreConfig } from '../../cluster/member/own-config.ts'
+import { isIn, probeMember } from '../../cluster/members.ts'
 import { holdDropIn } from '../../evnode/unit/permit.ts'
 import { heldBy, holdPath, installHold } from '../../host/fence/hold.ts'
 import { givePermit, mergeDropIn } from '../../host/fence/permits.ts'
@@ -12,10 +16,12 @@ import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk } from '../../step/run-command.ts'
 import { type CommonContext, done, fact, type Host, notYet, type Step } from '../../step/step.ts'
+import { withoutIntake } from '../../traffic/intake.ts'
 import type { RepairFacts } from './facts.ts'
-import { damagedConfig, lacksIn } from './inspect.ts'
+import { damagedConfig, filesIn, lacksIn } from './inspect.ts'
 import { endFullNodeOf } from './led-client.ts'
-import { giveFiles } from './own-store.ts'
+import { awaitBlockOfOthers } from './outvoted.ts'
+import { giveFiles, renameDamaged } from './own-store.ts'
 import { memberOf, type RepairContext, withoutMember } from './sides.ts'
 
 /**
@@ -27,32 +33,39 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
   name: 'holdMember',
   plan: (context) => [
     `${memberOf(context).spec.name}: if files must be replaced, stop the node and block its starts until they are complete`,
+    'then wait for a block that the other members have committed alone',
   ],
   apply: async (context) => {
     const member = memberOf(context)
     if (await isHeldOrHasTo(context)) {
       await installWhereBare(context)
-      await hold(context, member)
+      await holdInGoodTime(context, member)
       await endFullNodeOf(context)
       // The hold blocks the member's unit, but the trial start runs under another name and needs the permit.
       await runOk(context, member, givePermit(member.spec, 'raft', 'durable'))
     }
     await restoreWhereDamaged(context)
-    if (fact(context, 'weighRepair').givesFiles === true)
-      await runOk(context, member, giveFiles(member.spec, fact(context, 'check').user))
+    const { givesFiles, getsPassphrase } = fact(context, 'weighRepair')
+    if (getsPassphrase) await restorePassphrase(context)
+    if (givesFiles) {
+      const { unreadable } = filesIn(await runOk(context, member, findFiles(member.spec, false)))
+      await runOk(context, member, giveFiles(member.spec, fact(context, 'check').user, unreadable))
+    }
     return undefined
   },
   verify: async (context) => {
     const member = memberOf(context)
     const { name, unit } = member.spec
-    const lacks = lacksIn(await runOk(context, member, findFiles(member.spec)))
+    const lacks = lacksIn(await runOk(context, member, findFiles(member.spec, false)))
     if ((await toRestore(context)) !== null) return notYet(`${name}: its configuration is not a member's yet`)
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
     const state = await unitStateOn(context, member, unit)
     if (!state.dropIns.includes(holdPath(member.spec, 'repair')) || state.needsReload)
       return notYet(`${name}: systemd has not read what keeps ${unit} from being started`)
-    return isUp(state) ? notYet(`${name}: ${unit} is ${state.active}`) : done({ isHeld: true, lacks })
+    if (isUp(state)) return notYet(`${name}: ${unit} is ${state.active}`)
+    if (fact(context, 'weighRepair').cure !== 'start') await awaitBlockOfOthers(context)
+    return done({ isHeld: true, lacks })
   },
   keepsJournal: 'first',
 }
@@ -75,6 +88,14 @@ async function restoreWhereDamaged(context: RepairContext): Promise<void> {
   const member = memberOf(context)
   const good = withoutMember(context).source
   await restoreConfig(context, { good, member }, damaged.files, configKeptAt(member.spec, context.run))
+}
+
+async function restorePassphrase(context: RepairContext): Promise<void> {
+  const member = memberOf(context)
+  const { passphraseFile = '' } = member.spec
+  if (filesIn(await runOk(context, member, findFiles(member.spec, false))).lacksPassphrase)
+    await runOk(context, member, renameDamaged(passphraseFile, context.run))
+  await copyPassphrase({ ...withoutMember(context), peers: [member] })
 }
 
 export const configKeptAt = ({ paths }: NodeSpec, run: string) => `${paths.evha}/old/config-${run}`
@@ -101,6 +122,19 @@ const heldByOther = ({ spec: { name } }: Host, holder: string) =>
     retryable: false,
     hint: `\`evha abort\` ends this run; \`evha repair RUNBOOK ${name}\` inspects the node again`,
   })
+
+/** A member that still votes may go only while the others are healthy, and a leader seals its transactions first. */
+async function holdInGoodTime(context: RepairContext, member: Host): Promise<void> {
+  const seen = await probeMember(context, member)
+  if (!isIn(seen)) return hold(context, member)
+  const pace = fact(context, 'check')
+  if (!context.dryRun)
+    await waitUntilHealthy(context, clusterOf(withoutMember(context), pace), { timeoutMs: 20_000 })
+  if (!seen.isLeader) return hold(context, member)
+  await withoutIntake(context, { who: [member], pace, until: 'empty', insists: true }, () =>
+    hold(context, member),
+  )
+}
 
 /** Refuses every start from now on, then ends the node. The stamp of its Raft directory is no longer valid. */
 async function hold(context: RepairContext, member: Host): Promise<void> {

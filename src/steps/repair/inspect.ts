@@ -1,15 +1,15 @@
-import { rethrowIfStopped, rethrowUnless } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import { highest, progressOf } from '../../chain/da/progress.ts'
 import { lastBlobsOn } from '../../chain/da/stalls.ts'
 import { firstOther } from '../../chain/first-other.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { compareChains, comparedMax } from '../../check/inspect/chains.ts'
-import { logOf, staysUp } from '../../check/inspect/standing.ts'
+import { inspectStanding, paceOf } from '../../check/inspect/standing.ts'
 import { ifKnown, measure } from '../../check/measured.ts'
-import { isLooping } from '../../check/roster.ts'
+import { rosterOf } from '../../check/roster.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
-import { findFiles } from '../../cluster/member/missing-files.ts'
+import { findFiles, passphraseName } from '../../cluster/member/missing-files.ts'
 import { type ConfigDamage, configDamageOf } from '../../cluster/member/own-config.ts'
 import { probeMember } from '../../cluster/members.ts'
 import { membersInRaftState } from '../../cluster/raft-state.ts'
@@ -21,23 +21,33 @@ import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import { eventsIn, eventsOfUnit } from '../../host/systemd/log.ts'
 import { configOn, type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { runCommand, runOk } from '../../step/run-command.ts'
+import { orNull, runCommand, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import type { RepairInspection } from './diagnose.ts'
 import type { Cure, RepairFacts } from './facts.ts'
 import { inspectClient } from './inspect-client.ts'
 import { findForeignFiles } from './own-store.ts'
-import { othersOf, type RepairContext } from './sides.ts'
+import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 /** A member that was just restarted comes in within this time; its P2P wait alone may take 30 s (node.md: P2P wait). */
 const comesInMs = 35_000
 
+/** What `findFiles` has printed of single files. */
+export function filesIn(printed: string) {
+  const files = printed.split('\n').flatMap((one) => (one.startsWith('file ') ? one.slice(5) : []))
+  return {
+    lost: files.filter((one) => !one.startsWith('/') && one !== passphraseName),
+    unreadable: [...new Set(files.filter((one) => one.startsWith('/')))],
+    lacksPassphrase: files.includes(passphraseName),
+  }
+}
+
 /** The smallest cure for the missing files. */
 export function lacksIn(printed: string): Cure {
-  const absent = printed.split('\n').filter(Boolean)
-  if (absent.length === 0) return 'start'
+  const absent = printed.split('\n')
   if (absent.includes('client')) return 'client'
-  return absent.every((one) => one === 'raft') ? 'raft' : 'store'
+  if (absent.includes('store') || absent.includes('half') || filesIn(printed).lost.length > 0) return 'store'
+  return absent.includes('raft') ? 'raft' : 'start'
 }
 
 /** Inspects the member that is out; reads only. `found` is the cluster of the others. */
@@ -47,35 +57,29 @@ export async function inspectDamage(
   found: RepairFacts['check'],
 ): Promise<RepairInspection> {
   const unit = await unitStateOn(context, host)
-  const absent = (
-    await runOk(
-      context,
-      host,
-      findFiles({ ...host.spec, ...(found.kms === undefined ? {} : { kms: found.kms }) }),
-    )
-  )
-    .split('\n')
-    .filter(Boolean)
   const logged = await eventsOfUnit(context, host)
   const events = sinceWorking(logged)
-  const words = refusedBlock(logged)?.error ?? rejectedByClient(logged) ?? lastFatalError(events)
+  const error = refusedBlock(logged)?.error ?? rejectedByClient(logged) ?? lastFatalError(events)
   const damage = (await damagedConfig(context, host))?.damage ?? null
   const ranAlone = await hasRunAlone(context, host, damage)
   // A running node has logged its members before its first block.
   const sinceStart = unit.active === 'active' ? await eventsIn(context, host, unit.invocation) : events
   const named = await membersInRaftState(context, host, sinceStart)
-  const isIn =
-    unit.active === 'active' &&
-    words === '' &&
-    !ranAlone &&
-    (await comesIn(context, host, found)) &&
-    (await hasStayedUp(context, host))
+  const isIn = unit.active === 'active' && !ranAlone && (await isOrComesIn(context, found, error))
+  const words = isIn ? '' : error
   const running = unit.active === 'active' ? await heightOf(context, host) : null
+  const spec = { ...host.spec, ...(found.kms === undefined ? {} : { kms: found.kms }) }
+  const printed = await runOk(context, host, findFiles(spec, running !== null))
+  const absent = printed.split('\n').filter(Boolean)
+  const { lost, unreadable, lacksPassphrase } = filesIn(printed)
+  const seemsWell = isIn && absent.length === 0
   return {
     unit,
-    lacks: absent.filter((one) => one.startsWith('file ')).map((one) => one.slice(5)),
+    lacks: lost,
+    // The unit of a stopped node may write that file at its start.
+    lacksPassphrase: lacksPassphrase && (running !== null || /passphrase/i.test(words)),
     damage,
-    unwritable: await unwritableOn(context, host, unit.user),
+    unwritable: [...(await unwritableOn(context, host, unit.user)), ...unreadable],
     ranAlone,
     hasStore: !absent.includes('store'),
     isHalf: absent.includes('half'),
@@ -84,9 +88,10 @@ export async function inspectDamage(
     foreign: named.join() === raftMembers(context.runbook).sort().join() ? [] : named,
     words,
     height: running ?? (await lastHeight(context, host, events)),
-    differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head), isIn),
+    differsAt:
+      running === null ? null : await differsAt(context, host, Math.min(running, found.head), seemsWell),
     client: await inspectClient(context, host, found),
-    hasLostDa: isIn && absent.length === 0 && (await hasLostDa(context, host)),
+    hasLostDa: seemsWell && (await hasLostDa(context, host)),
     isIn,
   }
 }
@@ -155,27 +160,21 @@ async function lastHeight(
   return highestInRaftLogOf(context, host)
 }
 
-/** It votes with the others and has every block, now or soon. */
-async function comesIn(context: RepairContext, host: Host, found: RepairFacts['check']): Promise<boolean> {
-  const nodes = [...othersOf(context), host]
-  try {
-    await waitUntilHealthy(context, clusterOf({ nodes, quorum: context.quorum }, found), {
-      timeoutMs: comesInMs,
-    })
-    return true
-  } catch (thrown) {
-    // The other looks find the reason.
-    rethrowIfStopped(thrown, context.signal)
-    return false
-  }
-}
-
-/** As `check` judges it, so that a repair accepts a member that `check` sends there. */
-async function hasStayedUp(context: RepairContext, host: Host): Promise<boolean> {
-  const status = await probeMember(context, host)
-  const log = await logOf(context, status)
-  const isInLoop = (status.unit?.restarts ?? 0) > 0 && 'value' in log && isLooping(log.value)
-  return !isInLoop && ifKnown(await staysUp(context, status, log)) !== false
+/** By the rule of `check`, so that the two never disagree. A member without an `error` gets the time to come in. */
+async function isOrComesIn(
+  context: RepairContext,
+  found: RepairFacts['check'],
+  error: string,
+): Promise<boolean> {
+  const cluster = { ...withoutMember(context), nodes: [memberOf(context), ...othersOf(context)] }
+  const pace = paceOf({ blockTimeMs: found.blockTimeMs, isLazy: (found.lazyIntervalMs ?? 0) > 0 })
+  const seat = async () => rosterOf(await inspectStanding(cluster, pace)).seats[0]?.is
+  if ((await seat()) === 'in') return true
+  if (error !== '') return false
+  // The other looks find the reason.
+  await orNull(context, () => waitUntilHealthy(context, clusterOf(cluster, found), { timeoutMs: comesInMs }))
+  // Nothing is replaced because a measurement has failed.
+  return ['in', 'unknown'].includes((await seat()) ?? '')
 }
 
 /** Ten times what one `check` compares, because its finding may be some hours old. */

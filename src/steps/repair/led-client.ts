@@ -1,4 +1,4 @@
-import { blocked } from '../../base/errors.ts'
+import { blocked, rethrowUnless } from '../../base/errors.ts'
 import { inspectPlace, placeFindings } from '../../check/preflight/clients/client-copy-findings.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
@@ -17,6 +17,7 @@ import { stopFullNode } from '../../evm/warm-up/end.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { restartUnit, startAgain } from '../../host/systemd/systemd.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import type { ClientContext } from '../../step/step.ts'
@@ -145,7 +146,12 @@ export async function startClient(context: RepairContext, found: RepairFacts['ch
   if (unit === undefined) return
   const runs = (await clientIn(context, member, found)?.head())?.kind === 'ok'
   await runOk(context, member, runs ? restartUnit(unit) : startAgain(unit))
-  await clientAnswers(context, found)
+  await clientAnswers(context, found).catch(async (thrown: unknown) => {
+    rethrowUnless(thrown, 'failed')
+    // A client that keeps running may still be opening its database. One that exits gets the next cure.
+    const { active, restarts } = await unitStateOn(context, member, unit)
+    if (active === 'active' && restarts === 0) throw thrown
+  })
 }
 
 async function clientAnswers(context: RepairContext, found: RepairFacts['check']): Promise<void> {

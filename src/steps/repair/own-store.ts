@@ -24,15 +24,22 @@ export const setAside = (spec: NodeSpec, run: string, user: string): Command =>
     ),
   )
 
-const ofForeignFiles = (does: 'find' | 'give', spec: NodeSpec, user: string) =>
-  sh('foreign-files.sh', { does, user }, homeFiles(spec.home).data, spec.raftDir)
+const ofForeignFiles = (does: 'find' | 'give', spec: NodeSpec, user: string, more: readonly string[] = []) =>
+  sh('foreign-files.sh', { does, user }, homeFiles(spec.home).data, spec.raftDir, ...more)
 
 /** Root leaves such files when it restores a backup, or runs the node by hand. */
 export const findForeignFiles = (spec: NodeSpec, user: string): Command =>
   reads('look for files that the node cannot write', ofForeignFiles('find', spec, user))
 
-export const giveFiles = (spec: NodeSpec, user: string): Command =>
-  changes(`give its store and Raft directory to ${user}`, ofForeignFiles('give', spec, user))
+export const giveFiles = (spec: NodeSpec, user: string, unreadable: readonly string[]): Command =>
+  changes(`give its store and Raft directory to ${user}`, ofForeignFiles('give', spec, user, unreadable))
+
+/** Makes room for a new file; the damaged one stays beside it. A missing one is fine. */
+export const renameDamaged = (path: string, run: string): Command =>
+  changes(
+    'set a damaged file aside',
+    script('. no-links.sh\n[ -e "$1" ] || exit 0\npin "$1"\nmv -T "$pinned" "$pinned.damaged-$2"', path, run),
+  )
 
 /**
  * Marks the store as old: its client will be ahead of it, so the node may not open it before it has the missing blocks.

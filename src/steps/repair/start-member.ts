@@ -5,16 +5,16 @@ import { allowRaft } from '../../host/fence/permits.ts'
 import { readStamp, writeStamp } from '../../host/files/stamp.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
-import { killForGood, startAgain } from '../../host/systemd/systemd.ts'
+import { killForGood, restartUnit, startAgain } from '../../host/systemd/systemd.ts'
 import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runCommand, runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { keepPortsLimited, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { RepairFacts } from './facts.ts'
 import { holderOf, mustHold } from './hold.ts'
 import { endFullNodeOf, startClient } from './led-client.ts'
-import { memberOf, type RepairContext, withoutMember } from './sides.ts'
+import { askedOf, memberOf, type RepairContext, withoutMember } from './sides.ts'
 
 export const startMember: Step<'startMember', RepairFacts> = {
   name: 'startMember',
@@ -36,6 +36,8 @@ export const startMember: Step<'startMember', RepairFacts> = {
     // A hanging process reacts to nothing but SIGKILL.
     if (active === 'active' && (await heightOf(context, member)) === null)
       await runOk(context, member, killForGood(unit))
+    else if (active === 'active' && isRestartDue(context))
+      await runCommand(context, member, restartUnit(unit))
     await runOk(context, member, startAgain(unit))
     return undefined
   },
@@ -47,6 +49,12 @@ export const startMember: Step<'startMember', RepairFacts> = {
     return active === 'inactive' ? notYet(`${member.spec.name}: it was not started`) : done({ invocation })
   },
   keepsJournal: 'first',
+}
+
+/** A watcher ends no node that answers. */
+function isRestartDue(context: RepairContext): boolean {
+  const { cure, restarts } = fact(context, 'weighRepair')
+  return cure === 'start' && restarts === true && !askedOf(context).isUnattended
 }
 
 /** While a migration is open, its rollback starts only Raft directories with its stamp. */

@@ -1,13 +1,16 @@
+import { rethrowUnless } from '../../base/errors.ts'
+import { heightOf } from '../../chain/head.ts'
 import { daWaitReporter, mustSubmit } from '../../cluster/da-turns.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
-import { isIn, probeMember, readLastFatalError } from '../../cluster/members.ts'
+import { isIn, probeMember, probeMembers, readLastFatalError } from '../../cluster/members.ts'
+import { markCutOff } from '../../cluster/raft-state.ts'
 import { backTimeoutMs, failedStartsMax } from '../../cluster/start.ts'
 import { until } from '../../step/run-command.ts'
-import { done, fact, readsOnly, type Step } from '../../step/step.ts'
+import { done, fact, type Host, readsOnly, type Step } from '../../step/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { differsAt } from './inspect.ts'
-import { memberOf, othersOf, type RepairContext } from './sides.ts'
+import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 
 export const seeBack: Step<'seeBack', RepairFacts> = {
   name: 'seeBack',
@@ -17,21 +20,45 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
   ...readsOnly,
   verify: async (context) => {
     const member = memberOf(context)
-    const tried = [...(context.facts.seeBack?.tried ?? []), fact(context, 'weighRepair').cure]
+    const { cure, client } = fact(context, 'weighRepair')
+    const tried = [...(context.facts.seeBack?.tried ?? []), cure]
+    const hasNewClient = context.facts.seeBack?.hasNewClient || client === 'fromStart' || client === 'copy'
     const notBack = (why: string) => {
       context.tell(`${member.spec.name} is not healthy: ${why}`)
-      return done({ isBack: false, why, tried, voting: [], head: 0 })
+      return done({
+        isBack: false,
+        why,
+        tried,
+        voting: [],
+        head: 0,
+        ...(hasNewClient ? { hasNewClient } : {}),
+      })
     }
     const why = await whyNotUp(context)
     if (why !== '') return notBack(why)
     const nodes = [...othersOf(context), member]
     const cluster = clusterOf({ nodes, quorum: context.quorum }, fact(context, 'check'))
-    const { voting, head, leader } = await waitUntilHealthy(context, cluster, { timeoutMs: backTimeoutMs })
+    const height = (await heightOf(context, member)) ?? 0
+    const healthy = await waitUntilHealthy(context, cluster, { timeoutMs: backTimeoutMs }).catch(
+      async (thrown: unknown) => {
+        rethrowUnless(thrown, 'failed')
+        if (askedOf(context).isUnattended || (await follows(context, nodes, height))) throw thrown
+        return thrown.message
+      },
+    )
+    if (typeof healthy === 'string') return notBack(healthy)
+    const { voting, head, leader } = healthy
     const left = await whyNotStaying(context)
     if (left !== '') return notBack(left)
     await mustSubmit(context, { members: nodes, leader }, head)
     return done({ isBack: true, why: '', tried, voting, head })
   },
+}
+
+/** A member that catches up needs time, and no other cure. */
+async function follows(context: RepairContext, nodes: readonly Host[], above: number): Promise<boolean> {
+  const own = (await markCutOff(context, await probeMembers(context, nodes))).at(-1)
+  return own !== undefined && isIn(own) && (own.height ?? 0) > above
 }
 
 /** A node on a nearly full disk becomes healthy, and ends at one of its next writes. */

@@ -51,6 +51,11 @@ test.each([
     }),
   ],
   [
+    'a hold that waits for no block of the others',
+    'forgottenVote',
+    without('holdMember', { done: ({ held }, { run }) => when(held === run) }),
+  ],
+  [
     'a full node that is not ended',
     'twoOnOneClient',
     without('startMember', {

@@ -10,6 +10,7 @@ const unit = (active: string, file = 'enabled') => readUnit(`ActiveState=${activ
 const healthy: RepairInspection = {
   unit: unit('active'),
   lacks: [],
+  lacksPassphrase: false,
   damage: null,
   unwritable: [],
   ranAlone: false,
@@ -45,6 +46,7 @@ const ills: readonly (readonly [Partial<RepairInspection>, 'start' | 'raft' | 's
   [{ ...out, words: 'leader lock lost' }, 'start', /has failed; it said: leader lock lost/],
   [{ unit: unit('active', 'disabled') }, 'start', /a reboot would not start it/],
   [{ isIn: false }, 'start', /does not become healthy/],
+  [{ lacksPassphrase: true }, 'start', /^its passphrase file is gone or empty$/],
   [{ damage: 'raft' }, 'start', /^its configuration is not a member's: Raft is off$/],
   [{ damage: 'permit' }, 'start', /no longer requires evha's permit file/],
   [{ ...out, damage: 'raft', ranAlone: true }, 'store', /Raft is off; .*signed alone/],
@@ -147,6 +149,7 @@ test('the missing parts decide the smallest sufficient cure', () => {
   expect(lacksIn('raft')).toBe('raft')
   expect(lacksIn('store\nraft')).toBe('store')
   expect(lacksIn('file signer.json')).toBe('store')
+  expect(lacksIn('file passphrase\nfile /home/config/signer.json')).toBe('start')
   expect(lacksIn('half\nclient\nraft')).toBe('client')
 })
 

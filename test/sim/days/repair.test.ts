@@ -1,0 +1,74 @@
+// Repairs without a diagnosis, and of a member that still runs.
+
+import { expect } from 'vitest'
+import { confirm, type Day, unit } from './day.ts'
+import { day } from './days.ts'
+import { after, atStart } from './parts.ts'
+
+const home = '/var/lib/ev-node'
+const repair = (node: string) => `repair RUNBOOK ${node} ${confirm('repair')}`
+const followers = (today: Day) =>
+  today.sim.hosts.map(({ name }) => name).filter((one) => one !== today.writer)
+
+/** The node then exits with an error that evha does not know. */
+const tear = (today: Day, node: string) =>
+  today.does(node, `systemctl stop ${unit}; echo torn > ${home}/data/testapp/000001.vlog`)
+
+day('an unknown error gets a start, a new Raft directory, and then a new store', async (today) => {
+  await today.migrated()
+  const [sick = ''] = followers(today)
+  await tear(today, sick)
+  const cures: unknown[] = []
+  const notes = atStart(({ facts }) => cures.push((facts['weighRepair'] as { cure: string }).cure))
+  const { run } = await today.run(0, repair(sick), { holdMember: notes })
+  expect(cures).toEqual(['start', 'raft', 'store'])
+  expect(today.host(sick).files.read(`/var/lib/evha/old/store-${run}/testapp/000001.vlog`)).toBe('torn\n')
+  await today.check(0)
+})
+
+day('an error that every member has logged replaces no file', async (today) => {
+  await today.migrated()
+  for (const { name } of today.sim.hosts) {
+    today.node(name).fail('the database is corrupt')
+    await today.wait(30_000)
+  }
+  const [sick = ''] = followers(today)
+  await tear(today, sick)
+  const { failure } = await today.run(1, repair(sick))
+  expect(failure?.message).toContain('every member has logged this error')
+  expect(await today.run(0, 'report')).toMatchObject({ repair: { done: 'start' } })
+})
+
+day('a Raft directory stays until the others alone have committed a block', async (today) => {
+  await today.migrated()
+  const [sick = '', other = ''] = followers(today)
+  await today.does(sick, `rm ${home}/config/genesis.json`)
+  const loses = after(() => today.does(other, `systemctl stop ${unit}`))
+  const { failure } = await today.run(1, repair(sick), { holdMember: loses })
+  expect(failure?.message).toContain('the other members have made no block')
+  expect(today.host(sick).files.exists(`${home}/raft/raft-log.db`)).toBe(true)
+  await today.does(other, `systemctl start ${unit}`)
+  await today.ends(0, `resume ${confirm('repair')}`)
+})
+
+day('a member that votes is not stopped when another has gone since the gate', async (today) => {
+  await today.migrated()
+  const [sick = '', other = ''] = followers(today)
+  await today.does(sick, `rm ${home}/config/genesis.json`)
+  await today.ends(1, repair(sick), {
+    holdMember: atStart(() => today.does(other, `systemctl stop ${unit}`)),
+  })
+  expect(await today.nextBlock()).toBe('the cluster')
+})
+
+day('a leader that could not start again hands over, and gets its file back', async (today) => {
+  await today.migrated()
+  const leader = today.writer
+  await today.does(leader, `: > ${home}/config/signer.json`)
+  const { said } = await today.ends(4, `repair RUNBOOK ${leader}`)
+  expect(said).toMatch(/its queue .* leads, and hands over first/)
+  await today.ends(0, `resume ${confirm('repair')}`)
+  expect(today.writer).not.toBe(leader)
+  expect(today.host(leader).files.read(`${home}/config/signer.json`)).toContain('pub_key')
+  await today.check(0)
+})
