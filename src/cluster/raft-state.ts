@@ -1,5 +1,6 @@
 import { reads, script } from '../base/command.ts'
 import { rethrowIfStopped } from '../base/errors.ts'
+import { heightOf } from '../chain/head.ts'
 import type { LogEvent } from '../evnode/log/logs.ts'
 import { membersInSnapshots } from '../evnode/store/raft-members.ts'
 import { highestInRaftLogOf } from '../host/raft-heights.ts'
@@ -47,6 +48,32 @@ export async function markCutOff(
       return arrived === null ? { ...one, isLeader: false, reason: 'cutOff' } : asRead(one)
     }),
   )
+}
+
+/** Long enough for an election, and for the new leader's P2P wait (node.md: P2P wait). */
+const electedMs = 90_000
+
+/** After a member's stop: whether the others commit a block alone. `everyMs`: the longest time between two blocks. */
+export async function commitAlone(
+  context: CommonContext,
+  others: readonly Host[],
+  everyMs: number,
+): Promise<boolean> {
+  // A block that the member has helped to commit is in another member's log, and perhaps in no store yet.
+  const before = await Promise.all(
+    others.map(async (host) => {
+      const logged = await highestInRaftLogOf(context, host, entriesRead)
+      const head = (await heightOf(context, host)) ?? 0
+      // A log that is written meanwhile has a leader, which proposes one block at a time.
+      return logged === null ? head + 1 : Math.max(logged, head)
+    }),
+  )
+  const waits = { timeoutMs: electedMs + 2 * everyMs, everyMs: 250, dryRun: true }
+  const hasCome = await until(context, waits, async () => {
+    const heads = await Promise.all(others.map((host) => heightOf(context, host)))
+    return heads.some((head) => (head ?? 0) > Math.max(...before)) || null
+  })
+  return hasCome !== null
 }
 
 /**

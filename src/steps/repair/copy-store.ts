@@ -1,6 +1,6 @@
 import { copyRunning, endCopies, goodFollower } from '../../cluster/copy-running.ts'
 import { installFiles } from '../../cluster/member/install-files.ts'
-import { findFiles, startFilesOf } from '../../cluster/member/missing-files.ts'
+import { startFilesOf } from '../../cluster/member/missing-files.ts'
 import { moveRaftDirAside } from '../../host/files/stamp.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { serviceUser } from '../../host/service-user.ts'
@@ -8,7 +8,7 @@ import { runOk } from '../../step/run-command.ts'
 import { done, notYet, type Step } from '../../step/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
-import { filesIn } from './inspect.ts'
+import { filesIn, findLacks } from './inspect.ts'
 import { markIn, readMark, renameDamaged, setAside, unmark } from './own-store.ts'
 import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
@@ -28,7 +28,7 @@ export const copyStore: Step<'copyStore', RepairFacts> = {
     await runOk(context, member, moveRaftDirAside(member.spec, `${member.spec.paths.evha}/old/raft`))
     await runOk(context, member, setAside(member.spec, context.run, serviceUser(context, member.spec)))
     const good = await goodFollower(context, othersOf(context))
-    const { lost } = filesIn(await runOk(context, member, findFiles(member.spec, false)))
+    const { lost } = filesIn(await findLacks(context))
     for (const [name, path] of startFilesOf(member.spec))
       if (lost.includes(name) && (await fileExists(context, member, path)))
         await runOk(context, member, renameDamaged(path, context.run))

@@ -16,7 +16,7 @@ import type { Host } from '../../step/step.ts'
 import { clientPlace, knownOfClient } from './client-aside.ts'
 import { diagnose, whyNeedsPerson } from './diagnose.ts'
 import type { Diagnosis, RepairFacts } from './facts.ts'
-import { inspectDamage } from './inspect.ts'
+import { inspectDamage, withSigner } from './inspect.ts'
 import { nextCure, nextUnattendedCure } from './next-cure.ts'
 import { refuseOtherCauses } from './other-causes.ts'
 import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
@@ -60,7 +60,7 @@ export async function examine(
   if (next.getsPassphrase && context.runbook.copy.passphrase !== true)
     throw blocked(
       `${node}: ${next.says}`,
-      `copy ${memberOf(context).spec.passphraseFile} from another member, mode 0600 and for the node's user, or set copy.passphrase: true in the runbook; then type the command again`,
+      `copy ${withSigner(memberOf(context).spec, found).passphraseFile} from another member, mode 0600 and for the node's user, or set copy.passphrase: true in the runbook; then type the command again`,
     )
   return next
 }

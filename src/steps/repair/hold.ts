@@ -4,9 +4,9 @@ import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { copyPassphrase } from '../../cluster/member/copy-environment.ts'
 import { installMember } from '../../cluster/member/install-member.ts'
-import { findFiles } from '../../cluster/member/missing-files.ts'
 import { restoreConfig } from '../../cluster/member/own-config.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
+import { commitAlone } from '../../cluster/raft-state.ts'
 import { holdDropIn } from '../../evnode/unit/permit.ts'
 import { heldBy, holdPath, installHold } from '../../host/fence/hold.ts'
 import { givePermit, mergeDropIn } from '../../host/fence/permits.ts'
@@ -14,15 +14,14 @@ import { stampFile } from '../../host/files/stamp.ts'
 import { isUp } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
 import { type CommonContext, done, fact, type Host, notYet, type Step } from '../../step/step.ts'
 import { withoutIntake } from '../../traffic/intake.ts'
 import type { RepairFacts } from './facts.ts'
-import { damagedConfig, filesIn, lacksIn } from './inspect.ts'
+import { damagedConfig, filesIn, findLacks, lacksIn, withSigner } from './inspect.ts'
 import { endFullNodeOf } from './led-client.ts'
-import { awaitBlockOfOthers } from './outvoted.ts'
 import { giveFiles, renameDamaged } from './own-store.ts'
-import { memberOf, type RepairContext, withoutMember } from './sides.ts'
+import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 /**
  * A member with half of its files replaced must not start, after a reboot either. The hold names its run, and no other
@@ -48,7 +47,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
     const { givesFiles, getsPassphrase } = fact(context, 'weighRepair')
     if (getsPassphrase) await restorePassphrase(context)
     if (givesFiles) {
-      const { unreadable } = filesIn(await runOk(context, member, findFiles(member.spec, false)))
+      const { unreadable } = filesIn(await findLacks(context))
       await runOk(context, member, giveFiles(member.spec, fact(context, 'check').user, unreadable))
     }
     return undefined
@@ -56,7 +55,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
   verify: async (context) => {
     const member = memberOf(context)
     const { name, unit } = member.spec
-    const lacks = lacksIn(await runOk(context, member, findFiles(member.spec, false)))
+    const lacks = lacksIn(await findLacks(context))
     if ((await toRestore(context)) !== null) return notYet(`${name}: its configuration is not a member's yet`)
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
@@ -68,6 +67,19 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
     return done({ isHeld: true, lacks })
   },
   keepsJournal: 'first',
+}
+
+/**
+ * A new Raft directory forgets the member's votes and the entries that it has confirmed. Neither counts any more once
+ * the others alone have committed a newer block.
+ */
+async function awaitBlockOfOthers(context: RepairContext): Promise<void> {
+  const { blockTimeMs, lazyIntervalMs = 0 } = fact(context, 'check')
+  if (await commitAlone(context, othersOf(context), Math.max(blockTimeMs, lazyIntervalMs))) return
+  throw stuck(
+    `${memberOf(context).spec.name} is stopped, and the other members have made no block without it; so its Raft directory stays as it is`,
+    'bring the others back with the commands that `evha check RUNBOOK` prints; then `evha resume`',
+  )
 }
 
 /** Installs a node like the others' on a machine without one; it cannot start before the hold. */
@@ -92,8 +104,8 @@ async function restoreWhereDamaged(context: RepairContext): Promise<void> {
 
 async function restorePassphrase(context: RepairContext): Promise<void> {
   const member = memberOf(context)
-  const { passphraseFile = '' } = member.spec
-  if (filesIn(await runOk(context, member, findFiles(member.spec, false))).lacksPassphrase)
+  const { passphraseFile } = withSigner(member.spec, fact(context, 'check'))
+  if (filesIn(await findLacks(context)).lacksPassphrase)
     await runOk(context, member, renameDamaged(passphraseFile, context.run))
   await copyPassphrase({ ...withoutMember(context), peers: [member] })
 }

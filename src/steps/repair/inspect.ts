@@ -18,11 +18,13 @@ import { refusedBlock, rejectedByClient } from '../../evnode/log/state-seen.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { raftMembers } from '../../host/members.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
+import { passphraseFileOf } from '../../host/service-user.ts'
 import { eventsIn, eventsOfUnit } from '../../host/systemd/log.ts'
 import { configOn, type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { orNull, runCommand, runOk } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { fact, type Host } from '../../step/step.ts'
 import type { RepairInspection } from './diagnose.ts'
 import type { Cure, RepairFacts } from './facts.ts'
 import { inspectClient } from './inspect-client.ts'
@@ -40,6 +42,19 @@ export function filesIn(printed: string) {
     unreadable: [...new Set(files.filter((one) => one.startsWith('/')))],
     lacksPassphrase: files.includes(passphraseName),
   }
+}
+
+/** The member with what its unit says of key and passphrase, where the runbook says nothing. */
+export const withSigner = (spec: NodeSpec, { kms, passphraseFile }: RepairFacts['check']) => ({
+  ...spec,
+  ...(kms === undefined ? {} : { kms }),
+  passphraseFile: passphraseFileOf(spec, passphraseFile),
+})
+
+/** What the member lacks, also after its stop. */
+export function findLacks(context: RepairContext): Promise<string> {
+  const member = memberOf(context)
+  return runOk(context, member, findFiles(withSigner(member.spec, fact(context, 'check')), false))
 }
 
 /** The smallest cure for the missing files. */
@@ -68,8 +83,7 @@ export async function inspectDamage(
   const isIn = unit.active === 'active' && !ranAlone && (await isOrComesIn(context, found, error))
   const words = isIn ? '' : error
   const running = unit.active === 'active' ? await heightOf(context, host) : null
-  const spec = { ...host.spec, ...(found.kms === undefined ? {} : { kms: found.kms }) }
-  const printed = await runOk(context, host, findFiles(spec, running !== null))
+  const printed = await runOk(context, host, findFiles(withSigner(host.spec, found), running !== null))
   const absent = printed.split('\n').filter(Boolean)
   const { lost, unreadable, lacksPassphrase } = filesIn(printed)
   const seemsWell = isIn && absent.length === 0

@@ -13,6 +13,7 @@ import {
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
+import { RaftDir } from '../../../lab/standin/raft/disk/raft-dir.ts'
 import { Database } from '../../../lab/standin/store/database.ts'
 import type { Command } from '../../../src/base/command.ts'
 import { findFiles } from '../../../src/cluster/member/missing-files.ts'
@@ -97,6 +98,18 @@ test.each<[string, keyof typeof faults, string]>([
   const { at, lacks } = member()
   faults[fault](at(path))
   expect(lacks()).toBe(printed)
+})
+
+test("the stand-in's Raft directory is healthy, until its snapshot is damaged", () => {
+  const { at, lacks } = member()
+  faults.deleted(at('raft'))
+  const raft = new RaftDir(at('raft'), 1)
+  onTestFinished(() => raft.log.close())
+  raft.stable.set(1, '')
+  raft.save({ index: 1, term: 1, voters: [], state: null })
+  expect(lacks()).toBe('')
+  faults['cut short'](at(`raft/snapshots/${readdirSync(at('raft/snapshots'))[0]}/meta.json`))
+  expect(lacks()).toBe('raft')
 })
 
 test('what a crash leaves of a stopped store is no damage', () => {

@@ -72,3 +72,19 @@ day('a leader that could not start again hands over, and gets its file back', as
   expect(today.host(leader).files.read(`${home}/config/signer.json`)).toContain('pub_key')
   await today.check(0)
 })
+
+day("a lost passphrase is copied only with the runbook's leave, and no node is stopped", async (today) => {
+  await today.migrated()
+  const leader = today.writer
+  const path = /passphrase_file[= ](\S+)/.exec(
+    (await today.on(leader, `cat /etc/systemd/system/${unit}`)).stdout,
+  )?.[1]
+  const [had, invocation] = [today.host(leader).files.read(path ?? ''), today.invocationOn(leader)]
+  await today.does(leader, `: > ${path}`)
+  today.set('copy.passphrase', false)
+  expect((await today.ends(3, repair(leader))).said).toContain(`copy ${path} from another member`)
+  await today.type('abort')
+  today.set('copy.passphrase', true)
+  await today.ends(0, repair(leader))
+  expect([today.host(leader).files.read(path ?? ''), today.invocationOn(leader)]).toEqual([had, invocation])
+})
