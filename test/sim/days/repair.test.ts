@@ -55,9 +55,11 @@ day('a member that votes is not stopped when another has gone since the gate', a
   await today.migrated()
   const [sick = '', other = ''] = followers(today)
   await today.does(sick, `rm ${home}/config/genesis.json`)
+  const invocation = today.invocationOn(sick)
   await today.ends(1, repair(sick), {
     holdMember: atStart(() => today.does(other, `systemctl stop ${unit}`)),
   })
+  expect(today.invocationOn(sick)).toBe(invocation)
   expect(await today.nextBlock()).toBe('the cluster')
 })
 
