@@ -58,6 +58,7 @@ damage_in_database() (
       ends=$(echo "$tables" | tail -n 500 | xargs tail -q -c 4 | od -An -v -tx1 -w4 | grep -v '00 00 00 0[1-9a-f]') ;;
     # The lab's stand-in.
     '{'*) tables=$(grep -o "[0-9]*\.$table_suffix" MANIFEST); ends_as_json MANIFEST || tables=torn ;;
+    *) echo MANIFEST ;;
   esac
   [ -z "$ends" ] || echo "$ends"
   for table in $tables; do [ -s "$table" ] || [ "$table$2" = torn ] || echo "$table"; done

@@ -70,6 +70,7 @@ const faults = {
   emptied: (path: string) => truncateSync(path, 0),
   zeroed: (path: string) => writeFileSync(path, Buffer.alloc(statSync(path).size)),
   'zeroed after two pages': (path: string) => writeFileSync(path, readFileSync(path).fill(0, 8192)),
+  overwritten: (path: string) => writeFileSync(path, 'other bytes'),
   'cut to three pages': (path: string) => truncateSync(path, 12_288),
 }
 
@@ -82,6 +83,7 @@ test.each<[string, keyof typeof faults, string]>([
   ['data/testapp', 'deleted', 'store'],
   ['data/testapp/MANIFEST', 'deleted', 'store'],
   ['data/testapp/MANIFEST', 'cut short', 'store'],
+  ['data/testapp/MANIFEST', 'overwritten', 'store'],
   ['data/testapp/00001.mem', 'deleted', 'store'],
   [table, 'deleted', 'store'],
   [table, 'cut short', 'store'],
