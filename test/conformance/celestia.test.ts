@@ -13,7 +13,14 @@ import { byRestart, jointFindings, ownFindings } from '../../src/chain/da/access
 import { askDa } from '../../src/chain/da/answers.ts'
 import type { DaContext } from '../../src/chain/da/route.ts'
 import { readConfig } from '../../src/evnode/config/config.ts'
-import { type DaOptions, daClient, hasNoConsensus, isDenied, isPruned, requestBytesMax } from '../../src/evnode/da.ts'
+import {
+  type DaOptions,
+  daClient,
+  hasNoConsensus,
+  isDenied,
+  isPruned,
+  requestBytesMax,
+} from '../../src/evnode/da.ts'
 import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import type { Answer } from '../../src/evnode/rpc/rpc.ts'
 import type { FindingId } from '../../src/step/finding-ids.ts'
