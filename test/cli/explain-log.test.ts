@@ -100,9 +100,27 @@ function* pieces(turns: (turn: number) => Buffer | string, bytesMax: number): Ge
   }
 }
 
-// evha itself needs most of this heap, so it would fail if it kept the log.
+/** The heap of evha's own code, in MiB. It grows with each release. */
+function ownHeapMb(): number {
+  const tells = 'process.on("exit", () => { gc(); console.error(process.memoryUsage().heapUsed / 2 ** 20) })'
+  const words = [
+    '--expose-gc',
+    '--import',
+    `data:text/javascript,${tells}`,
+    built,
+    'explain-log',
+    '-',
+    '--json',
+  ]
+  return Number(spawnSync(process.execPath, words, { input: 'one line\n', encoding: 'utf8' }).stderr)
+}
+
+/** The log has 16 MiB, so evha would fail if it kept a quarter of it. */
+const spareMb = 3
+
 test.each(Object.entries(endless))('%s cost no memory', async (_name, turns) => {
-  const child = spawn(process.execPath, ['--max-old-space-size=24', built, 'explain-log', '-', '--json'], {
+  const heap = `--max-old-space-size=${Math.ceil(ownHeapMb()) + spareMb}`
+  const child = spawn(process.execPath, [heap, built, 'explain-log', '-', '--json'], {
     env: { ...process.env, ...tellsPeak },
   })
   const ended = outputOf(child)
