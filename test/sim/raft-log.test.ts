@@ -17,8 +17,10 @@ function oneMore(isInLog: boolean) {
         return { host, path, kept: JSON.parse(host.files.read(path) ?? '') as RaftDir }
       })
       const { host, path, kept } = logs.reduce((a, b) => (b.kept.height > a.kept.height ? b : a))
-      const { height } = sim.chain.sign(sim.chain.store(kept.store), sim.timeline.now, host.name)
-      if (isInLog) host.files.write(path, JSON.stringify({ ...kept, height }))
+      const block = sim.chain.sign(sim.chain.store(kept.store), sim.timeline.now, host.name)
+      // DA would otherwise tell of it, if its next height came before evha's question.
+      sim.chain.withhold(block)
+      if (isInLog) host.files.write(path, JSON.stringify({ ...kept, height: block.height }))
     }
   }
 }
