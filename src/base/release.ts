@@ -22,8 +22,8 @@ export const outdatedInWords = (newer: string) =>
   `evha ${newer} has changed these hosts, and this is evha ${evhaRelease}`
 
 /** `command` is the one that was refused, or the one that continues it. */
-export const outdated = (newer: string, command: string, chain: string): EvhaError =>
+export const outdated = (newer: string, command: string): EvhaError =>
   blocked(
     `${outdatedInWords(newer)}, which would put its older files on them`,
-    `install evha ${newer} or later, then \`${command}\`. To go on with this evha: \`${command} --confirm downgrade=${chain}\``,
+    `install evha ${newer} or later, then \`${command}\`. To go on with this evha: \`${command} --confirm downgrade=CHAIN_ID\``,
   )

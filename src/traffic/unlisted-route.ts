@@ -55,7 +55,7 @@ export async function unlistedRoute(context: NodesContext, members: readonly Hos
   ]
   const gone =
     first !== undefined && notes.length < lacking.length
-      ? '. To remove a proxy, list it with `retired: true`'
+      ? '. For a proxy that users no longer send to, write `retired: true`'
       : `. Only if no such proxy exists any more, on each member: ${removals.join('; ')}`
   return [
     blocks(

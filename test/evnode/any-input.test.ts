@@ -542,6 +542,7 @@ const makers = new Set([
   'libp2pPublicKey',
   'linked',
   'namespaceHexOf',
+  'isDamage',
   'peerIdOfPublicKey',
   'proposerAddressOf',
   'publicKeyOfSeed',

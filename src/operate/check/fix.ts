@@ -81,7 +81,7 @@ async function fixRound(
       const planned = all.map(({ apply: _, ...listed }) => listed)
       const newer = await newerOn(context)
       if (newer !== null && !mayDowngrade)
-        throw outdated(newer, withRunbook('evha check RUNBOOK --fix', runbookPath, stateDir), runbook.chain)
+        throw outdated(newer, withRunbook('evha check RUNBOOK --fix', runbookPath, stateDir))
       const applies = planned.length > 0 && (await consent(planned))
       if (applies || (newer !== null && planned.length === 0)) await noteRelease(context)
       if (!applies) return { report, planned, done: null }

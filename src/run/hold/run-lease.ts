@@ -75,7 +75,7 @@ export class RunLease {
   ) {
     this.#onNewer = (newer) => {
       const command = commandOn(isAbort ? 'abort' : 'resume', run.files.run, run.stateDir)
-      if (!mayDowngrade) throw outdated(newer, command, run.runbook.chain)
+      if (!mayDowngrade) throw outdated(newer, command)
     }
     this.#known = known
     this.#quorum = hostsNeeded(run.journal.records, run.runbook, isAbort)

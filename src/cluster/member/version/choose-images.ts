@@ -30,7 +30,7 @@ export async function chooseImages(
     choicesIn(asked.client, clients).map((ofClient) => {
       const options = optionsOf({ ...asked, ...ofNode.asked, client: ofClient.asked })
       const which = [...ofNode.origins, ...ofClient.origins].join(' with that of the client ')
-      return `for the image ${which}: \`evha restart RUNBOOK ${quoteAll(options)}\``
+      return `for the image ${which}: \`${quoteAll(['evha', 'restart', 'RUNBOOK', ...options])}\``
     }),
   )
   throw pointless(
