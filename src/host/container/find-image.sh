@@ -42,5 +42,7 @@ wanted=$image
 [ -z "$digest" ] || wanted=$(printf %s "${image%@*}" | sed 's/:[^/]*$//')@$digest
 said=$(docker pull "$wanted" 2>&1) || refused "$said"
 found registry "$wanted" "${digest:-$(printf '%s\n' "$said" | sed -n 's/^Digest: //p')}"
+# With containerd's store Docker 26 leaves some pulled images out of its list. `hold_image` finds those by this tag.
+docker tag "$pinned" "$pinned-pulled"
 # This tag is new. At the next release it would be stale, and look like the operator's own.
 [ -n "$digest" ] || docker rmi "$image" > /dev/null || :

@@ -32,7 +32,7 @@ is_pinned() { printf %s "$1" | grep -q ':[^/]*-evha-[0-9a-f]\{12\}$'; }
 # missing name, and anybody may own it in a registry.
 hold_image() {
   if ! is_pinned "$1" || has_content "$1" "${1##*-}"; then return 0; fi
-  for candidate in $(docker images --all --quiet --no-trunc); do
+  for candidate in "$1-pulled" $(docker images --all --quiet --no-trunc); do
     if has_content "$candidate" "${1##*-}"; then
       docker tag "$candidate" "$1"
       return
