@@ -1,10 +1,14 @@
 // A leader that cannot pause its submissions to DA.
 
+import { dirname } from 'node:path'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
 import { did, onAll, until } from '../site/site.ts'
 import type { Hosts } from './hosts.ts'
 
 const wrapper = '/usr/local/sbin/iptables-legacy-restore'
+
+/** A directory that was touched once counts as a host's own. So a test that compares files calls this before it lists them. */
+export const touchWrapperDir = (hosts: Hosts) => onAll(hosts, `touch ${dirname(wrapper)}`)
 
 /** During `work` another member than node-1 leads, and iptables lacks the match `owner` on every host. */
 export async function withoutPause<T>(hosts: Hosts, work: () => Promise<T>): Promise<T> {

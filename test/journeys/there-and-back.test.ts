@@ -10,7 +10,7 @@ import { filesOf } from '../hosts/files.ts'
 import { addressOf, type Hosts, homeOf, type Started } from '../hosts/hosts.ts'
 import { expectAborted, expectFinished, expectReturned, expectRolledBack } from '../hosts/promised.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
-import { withoutPause } from '../hosts/without-pause.ts'
+import { touchWrapperDir, withoutPause } from '../hosts/without-pause.ts'
 import { includesHead, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import {
@@ -99,6 +99,7 @@ journey(
         /port 9090$/,
       )
       await did(hosts, 'da', `iptables -D ${closed}`)
+      await touchWrapperDir(hosts)
       files = filesOf(hosts)
     })
 
