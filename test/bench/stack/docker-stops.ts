@@ -6,8 +6,10 @@ import { did, invocationOn, until } from '../../site/site.ts'
 import { type Outcome, type Scene, tell, types } from './scene.ts'
 
 const restart = 'systemctl restart docker'
+const settings = '/etc/docker/daemon.json'
+/** The file may also choose Docker's image store, so its other settings stay. */
 const liveRestore = (isOn: boolean) =>
-  `echo '{ "live-restore": ${isOn} }' > /etc/docker/daemon.json && systemctl reload docker`
+  `{ [ -s ${settings} ] || echo '{ "debug": false }' > ${settings}; } && sed -i 's/ "live-restore": [a-z]*,//; 1s/{/{ "live-restore": ${isOn},/' ${settings} && systemctl reload docker`
 
 /** Each must hand over. */
 const stops = [
