@@ -19,7 +19,7 @@ fi
 systemctl list-units --plain --no-legend --state=active,activating 'evha-*' | while read -r unit _; do
   # A guard and the unit of its planned stop belong to their member.
   case $unit in evha-guard-* | evha-stop-*) if [ -e "/etc/systemd/system/${unit#evha-*-}.d/94-evha-guard.conf" ]; then continue; fi ;; esac
-  echo "unit $unit"
+  case $unit in evha-forward-*) echo "helper $unit" ;; *) echo "unit $unit" ;; esac
 done
 systemctl list-units --plain --no-legend --state=active,activating 'ev-node-reach-*.socket' 'ev-node-client.service' 'ev-node-names.service' |
   while read -r unit _; do echo "helper $unit"; done

@@ -17,7 +17,6 @@ import {
   writeRunbook,
 } from '../hosts/compose-stack.ts'
 import type { Hosts } from '../hosts/hosts.ts'
-import { unlisted } from '../hosts/left-running.ts'
 import { build, choicesIn, expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -173,8 +172,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
       })
       const choices = choicesIn((await ends(hosts, 3, asked, 'restart')).stderr)
       expect(Object.keys(choices)).toEqual(['from the registry', 'from node-2'])
-      // The proxy is the migration's, and a restart that has not begun does not name it.
-      await ends(unlisted(hosts), 5, 'abort')
+      await ends(hosts, 5, 'abort')
       const [own = [], pulled = []] = [choices['from node-2'], choices['from the registry']]
 
       if (setUp !== 'compose') {
