@@ -112,11 +112,12 @@ test("the guide's example of timeouts makes leaders exit on busy hosts; evha's t
       const [name = '', ms = ''] = one.split('=')
       return `--evnode.raft.${name}_timeout=${ms}ms`
     })
+    // This run comes first and gives Raft a block. Before its first block a change of leader ends a node with another error.
+    expect(await losesLease(scratch, places, [])).toBe(false)
     expect(await losesLease(scratch, places, [...guide, '--evnode.raft.send_timeout=50ms'])).toBe(true)
     // The example is for a round trip of 23 ms; evha's lease for the same is longer than that pause.
     expect(timingFor(23).leaseMs).toBe(2_000)
     expect(nodeTiming.leaseMs).toBeGreaterThan(2 * busyMs)
-    expect(await losesLease(scratch, places, [])).toBe(false)
   }))
 
 test('a leader elected while it still waits for peers stalls silently; with the peers that evha writes it does not', () =>
