@@ -15,7 +15,7 @@ export const passphraseName = 'passphrase'
 /** The files that a start reads beside the store and the Raft directory, each with its name. */
 export function startFilesOf(spec: NodeSpec): (readonly [name: string, path: string])[] {
   const { passphraseFile = '', kms } = spec
-  // A unit makes a file below these anew at each start.
+  // A unit creates a file below these again at each start.
   const hasPassphrase = kms === undefined && /^\/(?!(run|dev|proc)\/)/.test(passphraseFile)
   return [
     [fileNames.config, configPath(spec)],

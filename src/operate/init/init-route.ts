@@ -53,7 +53,7 @@ export async function clusterRoute(
   )
   const { forwarded, outside, ...installed } = readRoute(Object.fromEntries(printed), chain)
   const proxies = [...installed.proxies]
-  const lookAt = async (ssh: string) => {
+  const inspect = async (ssh: string) => {
     const { host } = parseTarget(ssh, {}).written
     const isKnown = proxies.some(
       (one) => one.ssh !== undefined && parseTarget(one.ssh, {}).written.host === host,
@@ -67,7 +67,7 @@ export async function clusterRoute(
   const unseen: string[] = []
   if (proxies.every(({ ssh }) => ssh === undefined))
     for (const host of outside)
-      await lookAt(loginText({ ...source.written, host })).catch((thrown: unknown) => {
+      await inspect(loginText({ ...source.written, host })).catch((thrown: unknown) => {
         rethrowIfStopped(thrown)
         unseen.push(host)
       })
@@ -77,7 +77,7 @@ export async function clusterRoute(
   const asks = proxies.length === 0 && (isMissing || port !== null)
   const answer = given ?? (asks ? await wishes.ask(port ?? 0, isMissing ? missing : undefined) : 'none')
   const isElsewhere = answer !== 'none' && nodesNamedBy(answer, nodes).length === 0
-  const isThere = isElsewhere && (await lookAt(answer))
+  const isThere = isElsewhere && (await inspect(answer))
   if (isElsewhere && !isThere && (isMissing || proxies.length > 0))
     throw usage(
       `${answer} runs no proxy of ${chain}`,
