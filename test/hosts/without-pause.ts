@@ -25,6 +25,7 @@ export async function withoutPause<T>(hosts: Hosts, work: () => Promise<T>): Pro
   try {
     return await work()
   } finally {
-    await onAll(hosts, `rm ${wrapper}`)
+    // A power cut would bring the wrapper back as an empty program, which loads no rule and exits 0.
+    await onAll(hosts, `rm ${wrapper} && sync -f /`)
   }
 }
