@@ -4,7 +4,7 @@ import { chain, list, object, orNull, pairs, text, truth } from './fields.ts'
 
 const parts = {
   id: (z.string() as z.ZodType<FindingId>).describe(
-    'the kind of finding; it stays when the words change. docs/troubleshooting.md lists them',
+    'the kind of finding; it stays when the words change. docs/findings.md lists them',
   ),
   level: z.enum(['blocks', 'warns', 'notes']).describe('`blocks`: no migration until it is fixed'),
   host: text('the node, or what else it is about'),
