@@ -27,7 +27,7 @@ export const skewMaxMs = 1_000
 const timeoutMsMin = 5
 
 /**
- * The shortest timeouts that evha chooses (docs/benchmarks.md). A leader that loses its lease exits, and loses what users have just
+ * The shortest timeouts that evha chooses (docs/dev/measurements.md). A leader that loses its lease exits, and loses what users have just
  * sent. After a network was away for a second, TCP sends again within 1.5 s; this lease outlasts that. Raft allows no shorter heartbeat
  * or election timeout beside it.
  */
