@@ -67,7 +67,7 @@ export const init = printed({
     'label, value, and where it was seen',
   ),
   assumed: texts('what was assumed, because it was not seen'),
-  warnings: texts('what would already block a migration'),
+  warnings: texts('what would already block a migration, and then the other warnings'),
 })
 
 export const plan = printed({

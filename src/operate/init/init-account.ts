@@ -127,7 +127,7 @@ export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, dr
 const names = (peers: readonly FoundPeer[]) => peers.map(({ at }) => at.name).join(', ')
 
 /** Known obstacles to a migration, as sentences. */
-export function warningsIn({ found, peers, source }: InitFindings): string[] {
+export function blockersIn({ found, peers, source }: InitFindings): string[] {
   const others = peers.filter(
     ({ binarySha256 }) => binarySha256 !== '' && binarySha256 !== found.node.binarySha256,
   )

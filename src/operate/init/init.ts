@@ -17,7 +17,7 @@ import {
   readNode,
 } from '../../steps/init/inspect.ts'
 import { walletPort } from '../../traffic/installed-route.ts'
-import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
+import { assumptions, blockersIn, type FoundRow, foundRows } from './init-account.ts'
 import {
   clusterDraft,
   clusterWarnings,
@@ -49,7 +49,9 @@ export interface InitResult {
   readonly found: readonly FoundRow[]
   /** Assumptions without evidence, as sentences. */
   readonly assumed: readonly string[]
-  /** Known obstacles, as sentences. */
+  /** What `check` will refuse before a migration, as sentences. */
+  readonly blockers: readonly string[]
+  /** What is worth mending and blocks nothing, as sentences. */
   readonly warnings: readonly string[]
 }
 
@@ -190,6 +192,7 @@ async function ofCluster(
       ),
     ],
     assumed: [],
+    blockers: [],
     warnings: [...clusterWarnings(members), ...warnings],
   }
 }
@@ -208,6 +211,7 @@ function written(seen: InitFindings, draft: RunbookDraft, ofDa: readonly string[
     text: checkedText(draft),
     found: foundRows(seen, draft),
     assumed: assumptions(seen, draft),
-    warnings: [...warningsIn(seen), ...ofDa],
+    blockers: blockersIn(seen),
+    warnings: ofDa,
   }
 }

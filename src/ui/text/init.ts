@@ -8,7 +8,7 @@ const mainFacts = ['chain', 'head', 'unit', 'home', 'data', 'block time', 'DA', 
 
 /** The facts, assumptions and warnings of `init`. */
 export function initText(
-  { found, assumed, warnings, isCluster }: InitResult,
+  { found, assumed, blockers, warnings }: InitResult,
   width: number,
   palette: Palette = plain,
   isBrief = false,
@@ -32,7 +32,8 @@ export function initText(
     ...(isBrief
       ? [palette.dim('(the runbook says where each value comes from, and marks the assumed ones)')]
       : list(palette.strong('assumed: please check'), assumed)),
-    ...list(palette.warn(isCluster ? 'warnings' : 'blocks a migration'), warnings),
+    ...list(palette.warn('blocks a migration'), blockers),
+    ...list(palette.warn('warnings'), warnings),
     '',
   ].join('\n')
 }

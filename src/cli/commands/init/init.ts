@@ -189,7 +189,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
       chain: result.chain,
       found: result.found,
       assumed: result.assumed,
-      warnings: result.warnings,
+      warnings: [...result.blockers, ...result.warnings],
     }),
     text: initText(
       result,
