@@ -1,4 +1,4 @@
-/** What the users' requests met at the proxies, from the run's first hold on. */
+/** What the users' requests met at the proxies, from the run's first stop of a node on. */
 export interface Users {
   /** When the count began, by the first proxy's clock; two readings of one count have the same. */
   readonly since: number

@@ -82,8 +82,11 @@ function namesOf({ runbook, source }: NodesContext, who: Stopping['who'], withCl
  * the next producer, without evha. Holds nothing without a route.
  */
 export async function holdAndSeal(context: NodesContext, stopping: Stopping): Promise<void> {
+  const isHeld = holds(context, stopping)
+  // The run reports the proxies' counters also without a hold. `seenUsers` names a proxy that does not answer.
+  if (!isHeld) await tellProxies(context, countFor(context.run), () => undefined)
   const lastly = await lastWaitOf(context, stopping)
-  if (!holds(context, stopping)) {
+  if (!isHeld) {
     // The sequencer may never store its last block, so its WebSockets are closed first.
     if (context.runbook.traffic.route !== null && stopping.who === single)
       await new Hold(context, stopping).begin()

@@ -77,7 +77,7 @@ export const releaseAt = (spec: NodeSpec, chain: string, names: readonly string[
     { timeoutMs },
   )
 
-/** A run counts from its first hold to its end. A file beside the socket names that run; a reload has lost the count. */
+/** A run counts from its first stop of a node to its end. A file beside the socket names that run; a reload has lost the count. */
 export const countFor =
   (run: string) =>
   (spec: NodeSpec, chain: string): Command =>

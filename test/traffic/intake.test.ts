@@ -71,3 +71,28 @@ test('a proxy that does not answer may lose transactions, but not one that is st
   await withWalletsAway(context, host, async () => {})
   expect(told[0]).toMatch(/its proxy does not take a command.*may be lost/s)
 })
+
+test("a run that stops only nodes behind the wallets' proxy begins a count of its own", async () => {
+  const stdout = '# pxname,svname,scur,status\nchain,node-1,0,UP\nchain,BACKEND,0,UP\n'
+  for (const isSingle of [true, false]) {
+    const host = { spec: nodeIn('/d'), remote: recording('node-1', () => ({ stdout })) }
+    const context = {
+      run: 'this-run',
+      runbook: { chain: 'c', traffic: { route: { proxies: [host.spec.name], forWallets: true } } },
+      source: host,
+      nodes: [host],
+      others: [],
+      rpc: () => ({
+        raftNode: async () => ({ kind: 'ok', value: { isLeader: false } }),
+        state: async () => ({ kind: 'down' }),
+        counter: async () => ({ kind: 'down' }),
+      }),
+      signal: new AbortController().signal,
+      now: () => 0,
+    } as unknown as NodesContext
+    const who = isSingle ? single : [host]
+    await holdAndSeal(context, { who, pace: { blockTimeMs: 1_000 }, until: 'next', daPause: { atMs: 0 } })
+    expect(host.remote.commands[0]?.says).toMatch(/^set the counters of the proxy to zero/)
+    expect(host.remote.commands[0]?.argv).toContain('this-run')
+  }
+})
