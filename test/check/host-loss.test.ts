@@ -96,6 +96,12 @@ test('a DA node on a lost host leads to a restart without that member', () => {
   )
 })
 
+test('a DA node that does not answer may be the local DA, for which no other can stand in', () => {
+  expect(findingOf('da-unreachable', ...daOnLostHost)?.cure).toMatch(
+    /local DA, no other DA node has its blobs\. On a real DA network you can use another DA node/,
+  )
+})
+
 test("a member that has missed a change of the runbook's DA is named", () => {
   expect(findingOf('da-differs', on(2, { 'settings.otherDa': ['da.address'] }))).toMatchObject({
     level: 'warns',

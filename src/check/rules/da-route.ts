@@ -27,7 +27,8 @@ export function accessFindings(node: NodeSnapshot, answers: DaAnswers, roster: R
     if (differs(node) && hasQuorum)
       return { ...finding, cure: `the runbook names another way to DA: ${command}` }
     if (lost === undefined) return finding
-    const cure = `that DA node is on ${lost.spec.name}: bring that host back; or use another DA node of the same network, and ${change(node.spec)}`
+    // Only its answer shows whether a DA node is the local DA.
+    const cure = `that DA node is on ${lost.spec.name}: bring that host back. If it is ev-node's local DA, no other DA node has its blobs. On a real DA network you can use another DA node instead: ${change(node.spec)}`
     return { ...finding, cure }
   })
   const { spec, route, limit } = answers
