@@ -67,6 +67,9 @@ export function chooseCure({ idleCure, ...finding }: RawFinding, idle: ReadonlyS
   return idleCure !== undefined && idle.has(finding.host) ? { ...finding, cure: idleCure } : finding
 }
 
+/** The hint of an error without its way on in a run, because `check` has no run. */
+export const cureIn = (hint: string): string => hint.replace(/[,;] then (`evha resume`|try again)$/, '')
+
 /** Returns null when the inspection fails, and adds a finding of that host. An interruption by the operator is passed on. */
 export async function tried<T>(
   findings: Finding[],
@@ -80,7 +83,7 @@ export async function tried<T>(
     const what = thrown.message.replace(`${spec.name}: `, '')
     const why = 'evha does not touch a host that it cannot check'
     findings.push(
-      blocks('not-checked', spec.name, what, why, thrown.hint, 'the answer when evha inspected it'),
+      blocks('not-checked', spec.name, what, why, cureIn(thrown.hint), 'the answer when evha inspected it'),
     )
     return null
   }

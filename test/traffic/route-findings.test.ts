@@ -1,6 +1,7 @@
 import { PassThrough, Transform } from 'node:stream'
 import { expect, test } from 'vitest'
 import { runbookFromText } from '../../src/runbook/load.ts'
+import { type Finding, tried } from '../../src/step/finding.ts'
 import type { Host, NodesContext } from '../../src/step/step.ts'
 import { clientFindings } from '../../src/traffic/client-listeners.ts'
 import { sceneOf } from '../../src/traffic/inspect-route.ts'
@@ -98,4 +99,12 @@ test('a proxy that reaches every node and finds no leader blocks', async () => {
 
 test('a proxy gets a few seconds to find a new leader', async () => {
   expect(await flowWithLeaderAt(3_000)).toEqual([])
+})
+
+test('the fix for a proxy that takes no command names no run', async () => {
+  const context = contextWith(() => '')
+  const scene = await sceneOf(context, route)
+  const found: Finding[] = []
+  await tried(found, context.source, () => flowFindings(context, scene, context.source))
+  expect(found).toMatchObject([{ cure: '`evha check RUNBOOK --fix` installs the proxy again' }])
 })

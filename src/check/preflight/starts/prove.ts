@@ -26,7 +26,7 @@ import { configPath } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence, TriedStarts } from '../../../step/facts.ts'
-import { refuseBlocked } from '../../../step/finding.ts'
+import { cureIn, refuseBlocked } from '../../../step/finding.ts'
 import { onEach, orNull, runOk } from '../../../step/run-command.ts'
 import { type CommonContext, fact, type Host } from '../../../step/step.ts'
 import { raftLinkFindings } from '../links.ts'
@@ -289,8 +289,6 @@ const decisive = ({ on, needed = on.length }: Starts, obstacles: Obstacles): Fai
     : obstacles.size > 0
       ? [...obstacles.values()]
       : [failureOf(blocked('too few members answer', 'bring them back'))]
-
-const cureIn = (hint: string) => hint.replace(/[,;] then (`evha resume`|try again)$/, '')
 
 function refuse(
   plan: StartPlan,
