@@ -41,7 +41,11 @@ const admit = (host: Host, admitted: Admitted): Command =>
   )
 
 /** A host may connect from another address than the one in the runbook, so its routes are asked. */
-async function sourcesOf(context: NodesContext, from: Host, targets: readonly Host[]): Promise<string[]> {
+export async function sourcesOf(
+  context: NodesContext,
+  from: Host,
+  targets: readonly Host[],
+): Promise<string[]> {
   const ask = script(
     'for to in "$@"; do ip -o route get "$to"; done',
     ...targets.map(({ spec }) => spec.address),

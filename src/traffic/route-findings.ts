@@ -1,15 +1,17 @@
 import { reads, script, sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
+import { isPrivate } from '../evnode/config/listeners.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { runsFirewalld, withRule } from '../host/firewall/firewall.ts'
 import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
 import { exemptionFile } from '../host/packages/needrestart.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
-import { runOk, until } from '../step/run-command.ts'
+import { orNull, runOk, until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { clientFindings } from './client-listeners.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
 import { type Drift, forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
+import { sourcesOf } from './member-ports.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { newestSocket } from './proxy-config.ts'
 import { askProxy } from './proxy-socket.ts'
@@ -220,10 +222,8 @@ export async function linkFindings(
     if (mayBeDown && !(await answers(remote, spec.rpc, context.sleep(linkTimeoutMs)).catch(() => false)))
       return []
     const ports = closed.map(({ port }) => port)
-    // Of a proxy that is no member evha knows only the address for SSH.
-    const rule = context.nodes.includes(proxy)
-      ? withRule(spec, ports, [proxy.spec], await runsFirewalld(context, node))
-      : ''
+    const from = { name: proxy.spec.name, address: await addressSeenBy(context, node, proxy) }
+    const rule = withRule(spec, ports, [from], await runsFirewalld(context, node))
     return blocks(
       'proxy-link-closed',
       proxy.spec.name,
@@ -234,4 +234,12 @@ export async function linkFindings(
     )
   })
   return (await Promise.all(found)).flat()
+}
+
+/** The runbook has only the address for SSH of a proxy that is no member, and it may reach a node from another one. */
+async function addressSeenBy(context: NodesContext, node: Host, proxy: Host): Promise<string> {
+  if (context.nodes.includes(proxy)) return proxy.spec.address
+  const [source] = (await orNull(context, () => sourcesOf(context, proxy, [node]))) ?? []
+  const isBehindNat = source !== undefined && isPrivate(source) && !isPrivate(node.spec.address)
+  return source === undefined || isBehindNat ? proxy.spec.address : source
 }

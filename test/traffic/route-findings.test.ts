@@ -5,7 +5,7 @@ import { type Finding, tried } from '../../src/step/finding.ts'
 import type { Host, NodesContext } from '../../src/step/step.ts'
 import { clientFindings } from '../../src/traffic/client-listeners.ts'
 import { sceneOf } from '../../src/traffic/inspect-route.ts'
-import { flowFindings, trafficFindings } from '../../src/traffic/route-findings.ts'
+import { flowFindings, linkFindings, trafficFindings } from '../../src/traffic/route-findings.ts'
 import { recording } from '../remote/recording.ts'
 
 const runbook = runbookFromText(
@@ -107,4 +107,21 @@ test('the fix for a proxy that takes no command names no run', async () => {
   const found: Finding[] = []
   await tried(found, context.source, () => flowFindings(context, scene, context.source))
   expect(found).toMatchObject([{ cure: '`evha check RUNBOOK --fix` installs the proxy again' }])
+})
+
+test.each([
+  ['the address of its route to the node', '192.0.2.1 dev eth1 src 192.0.2.9 uid 0\n', '192.0.2.9'],
+  ['its address for SSH behind NAT', '192.0.2.1 via 10.0.0.1 dev eth0 src 10.0.0.9 uid 0\n', '203.0.113.9'],
+  ['its address for SSH where the route is unknown', '', '203.0.113.9'],
+])('the firewall rule for a proxy that is no member names %s', async (_, stdout, address) => {
+  const context = contextWith(() => '')
+  // Packets to the nodes are dropped, and the proxy's own host answers.
+  const tunnel = ({ host }: { host: string }) =>
+    host === '127.0.0.1' ? Promise.resolve(new PassThrough()) : new Promise<never>(() => undefined)
+  const proxy: Host = {
+    spec: { ...context.source.spec, name: 'edge', address: '203.0.113.9' },
+    remote: { ...recording('edge', () => ({ stdout })), tunnel },
+  }
+  const [first] = await linkFindings(context, await sceneOf(context, route), proxy, false)
+  expect(first?.cure).toContain(`with ufw, on node-1: ufw allow proto tcp from ${address} to any port`)
 })
