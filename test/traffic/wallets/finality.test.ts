@@ -104,6 +104,8 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     for (const [method, params] of [
       ['eth_getBalance', (tag) => ['0x01', tag]],
       ['eth_getStorageAt', (tag) => ['0x01', 'safe', { blockNumber: tag }]],
+      ['eth_getMultiProof', (tag) => [[['0x01', []]], tag]],
+      ['eth_getBlockAccessList', (tag) => [tag]],
       ['eth_getLogs', (tag) => [{ fromBlock: tag, toBlock: tag }]],
       ['eth_call', (tag) => [data, tag, data]],
       ['eth_call', (tag) => [{ padding }, tag]],
