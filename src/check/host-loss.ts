@@ -13,7 +13,7 @@ interface Loss {
   readonly blocks: 'continue' | 'STOP'
   /** `MAY STOP`: it depends on who leads, and no guard hands over beside a bare majority. */
   readonly finality: 'continues' | 'MAY STOP' | 'STOPS'
-  readonly users: 'works' | 'its proxy FAILS' | 'FAILS'
+  readonly users: 'works' | 'its full node FAILS' | 'its proxy FAILS' | 'FAILS'
 }
 
 /** A host that the runbook does not know goes by its address. */
@@ -23,7 +23,11 @@ function daHostOf(place: DaPlace, known: readonly NodeSpec[]): string {
 }
 
 /** `voting` has the DA node of each member that votes, or that will. */
-function lossesOf({ nodes, source, quorum, traffic }: Cluster, voting: readonly DaPlace[]): Loss[] {
+function lossesOf(
+  { nodes, source, quorum, traffic }: Cluster,
+  voting: readonly DaPlace[],
+  fullNodesOn: readonly string[],
+): Loss[] {
   const daHosts = voting.map((place) => daHostOf(place, [...nodes, ...traffic.hosts]))
   // Without a proxy, users go on sending to the host that they know.
   const doors = traffic.route?.proxies ?? [source.name]
@@ -32,11 +36,12 @@ function lossesOf({ nodes, source, quorum, traffic }: Cluster, voting: readonly 
     const able = left.filter((one) => one !== host).length
     const hasQuorum = left.length >= quorum
     const isSure = able === left.length || left.length > quorum
+    const withoutProxy = fullNodesOn.includes(host) ? 'its full node FAILS' : 'works'
     return {
       host,
       blocks: hasQuorum ? 'continue' : 'STOP',
       finality: !hasQuorum || able === 0 ? 'STOPS' : isSure ? 'continues' : 'MAY STOP',
-      users: !doors.includes(host) ? 'works' : doors.length > 1 ? 'its proxy FAILS' : 'FAILS',
+      users: !doors.includes(host) ? withoutProxy : doors.length > 1 ? 'its proxy FAILS' : 'FAILS',
     }
   })
 }
@@ -88,11 +93,28 @@ function nextSteps({ traffic, source }: Cluster, voting: readonly DaPlace[], los
   ]
 }
 
-/** The table, and the next step for each weak place. */
-export function lossRows(cluster: Cluster, voting: readonly DaPlace[]): (readonly [string, string])[] {
+/** The members on whose hosts the runbook names a full node, or evha has seen one. */
+function besideFullNodes({ nodes, traffic }: Cluster, seenOn: readonly string[]): string[] {
+  const named = traffic.hosts.filter(({ name }) => traffic.fullNodes.includes(name))
+  return nodes
+    .filter((spec) => seenOn.includes(spec.name) || named.some(({ ssh }) => isOnHost(ssh, spec)))
+    .map(({ name }) => name)
+}
+
+/** The table, and the next step for each weak place. `seenOn`: the members beside which a full node was seen. */
+export function lossRows(
+  cluster: Cluster,
+  voting: readonly DaPlace[],
+  seenOn: readonly string[] = [],
+): (readonly [string, string])[] {
   if (voting.length < cluster.quorum) return []
-  const losses = lossesOf(cluster, voting)
-  return [...tableOf(losses), ...nextSteps(cluster, voting, losses)].map((line, k) => [
+  const fullNodesOn = besideFullNodes(cluster, seenOn)
+  const losses = lossesOf(cluster, voting, fullNodesOn)
+  const forFullNodes = fullNodesOn.map(
+    (name) =>
+      `for users: those who ask the full node on ${name} lose it with that host. Point them at the proxies`,
+  )
+  return [...tableOf(losses), ...nextSteps(cluster, voting, losses), ...forFullNodes].map((line, k) => [
     k === 0 ? lossLabel : '',
     line,
   ])

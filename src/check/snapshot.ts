@@ -183,6 +183,8 @@ export interface MemberSettings {
   /** The keys of evnode.yaml in which its way to DA differs from the runbook's. */
   readonly otherDa?: readonly string[]
   readonly isContained: boolean
+  /** A full node beside it answers users. */
+  readonly hasFullNode?: boolean
   /** The public key in its key file, base64; '' without a key file. */
   readonly publicKey: string
   /** What is wrong with its container, and with the secrets in its units. */

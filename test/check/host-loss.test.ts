@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { lossRows } from '../../src/check/host-loss.ts'
 import { judge } from '../../src/check/verdict.ts'
+import { hasOtherPublicClient } from '../../src/host/client/process.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
 import { checkText } from '../../src/ui/text/check.ts'
 import { type Changes, clusterWith, is, on, snapshotWith } from './snapshot.ts'
@@ -71,6 +72,30 @@ test('check shows the table at a terminal too, and leaves it out when a DA node 
   }
   expect(textOf()).toMatch(/if a host is lost +host +blocks +finality +users' address\n +node-1 +continue/)
   expect(textOf(on(2, { da: { unknown: 'no answer' } }))).not.toContain('if a host is lost')
+})
+
+test("a full node on a member's host is lost with it, whether evha has seen it or the runbook names it", () => {
+  const lost = /node-2 +continue +continues +its full node FAILS.*ask the full node on node-2/s
+  const cluster = { ...clusterWith('edge'), nodes: snapshotWith(addresses).nodes.map(({ spec }) => spec) }
+  const seen = snapshotWith(on(2, { 'settings.hasFullNode': true }))
+  expect(clusterReport(cluster, seen, judge(seen)).facts.join('\n')).toMatch(lost)
+
+  const places = all.map((member) => ({ member, host: '127.0.0.1', isLocal: false }))
+  const hosts = cluster.nodes
+    .slice(1, 2)
+    .map((spec) => ({ ...spec, name: 'full', ssh: { ...spec.ssh, host: spec.address } }))
+  const named = { ...cluster, traffic: { ...cluster.traffic, hosts, fullNodes: ['full'] } }
+  expect(lossRows(named, places).join('\n')).toMatch(lost)
+  expect(lossRows(cluster, places).join('\n')).not.toContain('full node')
+})
+
+test.each([
+  ['a second client with a published port', 'client\ncontainer=full\nleads=8545:8545\n', true],
+  ['a second client without one', 'client\ncontainer=full\nleads=30303:30303\n', false],
+  ["the starter of the member's own client", 'client\ncontainer=own\nleads=18545:8545\n', false],
+])('whether evha takes %s for a full node with users', (_, other, isOne) => {
+  const own = 'client\ncontainer=own\nleads=18551:8551\nleads=18545:8545\n'
+  expect(hasOtherPublicClient(own + other, { engineUrl: 'http://127.0.0.1:18551' })).toBe(isOne)
 })
 
 const findingOf = (id: string, ...changes: readonly Changes[]) =>

@@ -28,6 +28,7 @@ import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { type Measured, measure } from '../measured.ts'
 import type { MemberSettings, Upkeep } from '../snapshot.ts'
+import { hasFullNode } from './full-node.ts'
 
 /** A member's settings, and the state of its host. Reads only. */
 export async function inspectSettings(context: CommonContext, host: Host): Promise<Measured<MemberSettings>> {
@@ -64,6 +65,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     following,
     otherDa,
     missing,
+    isBesideFullNode,
     ...exposed
   ] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
@@ -78,6 +80,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     followingOf(context, host, files.unitState.invocation),
     changedDaKeys(context, host, files),
     runOk(context, host, findFiles({ ...spec, ...signer })),
+    hasFullNode(context, host, execution),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
@@ -100,6 +103,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     isDaAddressFixed: unitTaking(host, files, polledAddress(config.daAddress)) === null,
     otherDa,
     isContained,
+    ...(isBesideFullNode ? { hasFullNode: true } : {}),
     exposed: exposed.flat(),
     publicKey,
     fence: fenceAmong(files.unitState.dropIns, spec),

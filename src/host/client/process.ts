@@ -32,6 +32,8 @@ export const findClients = () =>
     }),
   )
 
+const usualHttpPort = 8545
+
 export type Engine = Pick<ExecutionClient, 'engineUrl'>
 
 export type Printed = ReadonlyMap<string, string>
@@ -46,13 +48,16 @@ function valuesIn(lines: string): Printed {
   return values
 }
 
-/** The processes that may have this Engine API. */
-function candidates(printed: string, { engineUrl }: Engine): Printed[] {
-  const engine = urlTarget(engineUrl)
-  const all = printed
+const clientsIn = (printed: string): Printed[] =>
+  printed
     .split(/^client$/m)
     .slice(1)
     .map(valuesIn)
+
+/** The processes that may have this Engine API. */
+function candidates(printed: string, { engineUrl }: Engine): Printed[] {
+  const engine = urlTarget(engineUrl)
+  const all = clientsIn(printed)
   const portOf = (value: Printed) => Number(value.get('--authrpc.port') ?? usualEnginePort)
   // The clients of several containers have the same flags.
   const led = all.filter((value) =>
@@ -93,6 +98,16 @@ export const containerAround = (flags: Printed, port: number, isOnLoopback: bool
   flags.has('leads') && (isOnLoopback || leadTo(flags, port) === undefined)
     ? flags.get('container')
     : undefined
+
+/** Whether another client than this one runs in a container whose JSON-RPC has a port of the host. */
+export function hasOtherPublicClient(printed: string, client: Engine): boolean {
+  const own = candidates(printed, client).map((one) => one.get('container'))
+  const isPublic = (one: Printed) =>
+    leadTo(one, Number(one.get('--http.port') ?? usualHttpPort)) !== undefined
+  return (
+    own.length > 0 && clientsIn(printed).some((one) => !own.includes(one.get('container')) && isPublic(one))
+  )
+}
 
 /** They wait for the client, and have its command line in their own. */
 const starters = /^(docker|docker-init|podman|tini|dumb-init|sudo|runuser|su|sh|bash|dash)$/

@@ -3,6 +3,7 @@ import { reads } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
 import { lossRows } from '../../check/host-loss.ts'
 import { inspectCluster, type uncompared } from '../../check/inspect/cluster.ts'
+import { withFullNode } from '../../check/inspect/full-node.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { ifKnown } from '../../check/measured.ts'
 import { paceInWords } from '../../check/preflight/as-member/pace.ts'
@@ -207,7 +208,10 @@ interface InspectedHosts {
 
 async function liveHosts(context: StepContext): Promise<InspectedHosts> {
   const inspected = await checkHosts(context)
-  return { ...inspected, rows: inspected.facts === null ? null : told(inspected.facts, context.runbook) }
+  const { facts } = inspected
+  if (facts === null) return { ...inspected, rows: null }
+  const fullNodesOn = await withFullNode(context, context.nodes, facts.execution)
+  return { ...inspected, rows: told(facts, context.runbook, fullNodesOn) }
 }
 
 /** The hosts of a new chain; once the chain has begun, the state of its cluster matters instead. */
@@ -223,7 +227,11 @@ async function bareHosts(context: StepContext): Promise<InspectedHosts> {
   }
 }
 
-function told(facts: MigrationFacts['check'], runbook: LoadedRunbook): CheckReport['facts'] {
+function told(
+  facts: MigrationFacts['check'],
+  runbook: LoadedRunbook,
+  fullNodesOn: readonly string[],
+): CheckReport['facts'] {
   const { daPlaces = [] } = facts
   return [
     ['chain', facts.chainId],
@@ -239,7 +247,7 @@ function told(facts: MigrationFacts['check'], runbook: LoadedRunbook): CheckRepo
     ],
     ['binary', `${facts.binarySha256.slice(0, 12)}…${facts.standIn ? ' (stand-in)' : ''}`],
     ['version', versionInWords(facts.version ?? '')],
-    ...(daPlaces.length < runbook.nodes.length ? [] : lossRows(runbook, daPlaces)),
+    ...(daPlaces.length < runbook.nodes.length ? [] : lossRows(runbook, daPlaces, fullNodesOn)),
   ]
 }
 

@@ -36,6 +36,7 @@ export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Ver
       ? daPlaceOf(answers)
       : []
   })
+  const withFullNode = settings.flatMap(({ spec, hasFullNode }) => (hasFullNode ? spec.name : []))
   return {
     version: 1,
     chain,
@@ -55,7 +56,9 @@ export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Ver
         `${roster.voting.length} of ${nodes.length}${unknown === 0 ? '' : `; ${unknown} not checked`}`,
       ],
       ['failures tolerated', unknown === 0 ? String(spare) : 'not known'],
-      ...(unknown === 0 && daPlaces.length === roster.voting.length ? lossRows(runbook, daPlaces) : []),
+      ...(unknown === 0 && daPlaces.length === roster.voting.length
+        ? lossRows(runbook, daPlaces, withFullNode)
+        : []),
       ...nodes
         .filter(({ included }) => included !== null)
         .map(

@@ -2,12 +2,14 @@ import { sizeInWords } from '../../../base/byte-words.ts'
 import { windowRow } from '../../../base/names.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { lossRows } from '../../../check/host-loss.ts'
+import { withFullNode } from '../../../check/inspect/full-node.ts'
 import { copiedImageRows } from '../../../cluster/member/install-container.ts'
 import { kmsInWords } from '../../../cluster/member/trial/signing.ts'
 import type { PoolsFact } from '../../../evm/mesh/facts.ts'
 import { distancesInWords } from '../../../evm/warm-up/distances.ts'
 import { neighbourRows } from '../../../host/container/neighbours.ts'
 import type { GateEvidence, Head } from '../../../step/facts.ts'
+import { fact } from '../../../step/step.ts'
 import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext } from '../facts.ts'
 import { budgetMsOf, type Forecast } from './forecast.ts'
@@ -48,7 +50,11 @@ export async function cutoverRows(
     ...notes.map((one) => ['no route', one] as const),
     ...(await neighbourRows(context, source)),
     ...poolRows(mesh),
-    ...lossRows(context.runbook, daPlaces),
+    ...lossRows(
+      context.runbook,
+      daPlaces,
+      await withFullNode(context, context.nodes, fact(context, 'check').execution),
+    ),
     [
       'until commit',
       'after any failure the single sequencer comes back by itself, also if this workstation is lost',

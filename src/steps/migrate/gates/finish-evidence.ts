@@ -2,6 +2,7 @@ import type { DaPlace } from '../../../chain/da/places.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
 import { lossRows } from '../../../check/host-loss.ts'
 import { inspectChain } from '../../../check/inspect/cluster.ts'
+import { withFullNode } from '../../../check/inspect/full-node.ts'
 import { paceOf } from '../../../check/inspect/standing.ts'
 import { judgeChain } from '../../../check/verdict.ts'
 import { clientsOfCluster } from '../../../cluster/clients.ts'
@@ -89,13 +90,21 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
         ...clientRows(clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
         ...(isSound ? daRows(unsubmitted, soak.firstClusterHeight) : []),
-        ...(isSound ? lossRows(context.runbook, await daPlacesOf(context, members)) : []),
+        ...(isSound ? await lossRowsOf(context, members) : []),
         ...findingRows(others),
         ...(others.some((one) => isFork(one) || one.id === 'not-checked') ? [] : [noForkRow(soak.daChecked)]),
         ['finish', 'makes the new systemd units permanent, and removes temporary files'],
       ],
     })
   },
+}
+
+async function lossRowsOf(context: MigrationContext, members: readonly Host[]) {
+  const [places, fullNodesOn] = await Promise.all([
+    daPlacesOf(context, members),
+    withFullNode(context, members, fact(context, 'check').execution),
+  ])
+  return lossRows(context.runbook, places, fullNodesOn)
 }
 
 /** By the members' present files. Whether DA is a local one is known since the check. */
