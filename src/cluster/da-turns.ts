@@ -89,7 +89,7 @@ export async function beforeLeaderLeaves(context: DaContext, cluster: Led, again
     members,
     followers,
     await configOn(context, leaderIn(cluster)),
-    again ? 'again' : 'near',
+    again,
   )
   if (behind.length > 0)
     context.tell(

@@ -104,8 +104,10 @@ export async function untilSubmitted(
     : `block ${height} is not on DA after ${duration(context.now() - beganMs)}; the last one there is ${submitted}`
 }
 
-/** Where the leader submits more often than its followers count, they are never level with it. */
-const levelWithinDaBlocks = 10
+/** A follower whose included height stays for so many DA blocks has stopped catching up. */
+const risesWithinDaBlocks = 10
+/** A follower that polls may stay this far behind the best member, by the phases of its two timers. */
+const pollsWithinDaBlocks = 2
 /** Members that have caught up are level again within so many DA blocks. */
 const againWithinDaBlocks = 3
 /** A follower whose DA node answers more slowly than DA makes blocks rises for ever, and never comes nearer. */
@@ -114,29 +116,33 @@ const nearerWithinDaBlocks = 30
 /**
  * Waits until the followers have read DA as far as the leader has written. A leader never reads DA, so a follower that
  * is elected earlier keeps its DA-included height for its whole term (node.md: DA-included height). Returns the
- * followers that stopped catching up. `again`: they were level a moment ago, so the wait is short. `near`: a pause of the
- * submissions follows, so followers that keep up are waited for only briefly; those that poll DA may never be level without it.
+ * followers that stopped catching up. A follower that polls reads DA once in each DA block, and counts once in each, so it
+ * may never be level before the submissions pause. Followers that keep up are therefore waited for only briefly.
+ * `again`: they kept up a moment ago.
  */
 export async function untilFollowersRead(
   context: CommonContext,
   members: readonly Host[],
   followers: readonly Host[],
   { daBlockTimeMs }: DaPace,
-  wait: 'level' | 'near' | 'again' = 'level',
+  again = false,
 ): Promise<string[]> {
-  const [beganMs, again] = [context.now(), wait === 'again']
-  const nearMs = (wait === 'level' ? levelWithinDaBlocks : againWithinDaBlocks) * daBlockTimeMs
-  const levelMs = (again ? againWithinDaBlocks : levelWithinDaBlocks) * daBlockTimeMs
+  const beganMs = context.now()
+  const nearMs = againWithinDaBlocks * daBlockTimeMs
+  const stillMs = again ? nearMs : risesWithinDaBlocks * daBlockTimeMs
+  const best: { readonly atMs: number; readonly included: number }[] = []
   let before: number | undefined
   let behind: readonly DaProgress[] = []
   let nearSinceMs = again ? beganMs : undefined
   let nearest = { blocks: Number.POSITIVE_INFINITY, atMs: beganMs }
   let isTold = again
-  await whileRising(context, levelMs, async () => {
+  await whileRising(context, stillMs, async () => {
     const all = await progressOf(context, members)
     const submitted = highest(all, 'submitted')
     before ??= submitted
-    const near = Math.max(before, highest(all, 'included'))
+    best.push({ atMs: context.now(), included: highest(all, 'included') })
+    const dueMs = context.now() - pollsWithinDaBlocks * daBlockTimeMs
+    const near = Math.max(before, best.findLast(({ atMs }) => atMs <= dueMs)?.included ?? 0)
     const own = all.filter(({ host }) => followers.includes(host))
     behind = own.filter(({ included }) => included < near)
     if (behind.length === 0) nearSinceMs ??= context.now()

@@ -1,6 +1,7 @@
 // Which store a single sequencer continues from, against nodes that only have counters and blocks, in virtual time.
 import { expect, test } from 'vitest'
-import { awaitMoment, pauseAtRest } from '../../../src/chain/da/before-stop.ts'
+import { awaitMoment, isPaused, pauseAtRest } from '../../../src/chain/da/before-stop.ts'
+import { untilFollowersRead } from '../../../src/chain/da/progress.ts'
 import { finalityAtStop } from '../../../src/cluster/single/keep-finality.ts'
 import { type NodeAnswers, rankedBy } from '../../../src/cluster/single/ranking.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
@@ -119,4 +120,42 @@ test.each<[string, boolean, Partial<typeof usual>]>([
 ])('with %s the gate names another way back: %s', async (_, warns, changes) => {
   const rows = await finalityRows(cluster(changes).context, { from: 1, upTo: 9, highest: 100 })
   expect(rows.join().includes('`evha recover RUNBOOK`')).toBe(warns)
+})
+
+/** node-2 submits in every DA block until it is paused. It counts one DA block later, and node-1, which polls, `lateMs`. */
+function busyCluster(lateMs = 12_000) {
+  const { context: still, leader } = cluster({})
+  let pausedAtMs = Number.POSITIVE_INFINITY
+  const submitted = (agoMs: number) => 100 + 6 * Math.floor(Math.min(still.now() - agoMs, pausedAtMs) / 6_000)
+  const ok = <T>(value: T) => Promise.resolve({ kind: 'ok', value })
+  const rpc = (host: typeof leader) => ({
+    ...still.rpc(host),
+    state: () => ok({ lastBlockHeight: 106 + Math.floor(still.now() / 1_000) }),
+    block: (height: number) => ok({ transactionCount: 1, header: { timeNs: String(height * 1e9) } }),
+    counter(key: string) {
+      if (isPaused(still, leader)) pausedAtMs = Math.min(pausedAtMs, still.now())
+      return ok(submitted(key !== counterKeys.included ? 0 : host === leader ? 6_000 : lateMs))
+    },
+  })
+  return { context: { ...still, rpc } as unknown as MigrationContext, leader }
+}
+
+test('a rollback beside a follower that is never level waits four DA blocks at most, and keeps finality', async () => {
+  const { context, leader } = busyCluster()
+  const { lastly = expect.fail('no wait'), readDa } = await finalityAtStop(context, leader, pace)
+  await pauseAtRest(context, leader, pace, true)
+  await awaitMoment(context, lastly)
+  expect(context.now()).toBeLessThan(4 * pace.daBlockTimeMs + 1_000)
+  expect(await readDa()).toEqual(['node-1', 'node-2'])
+})
+
+test('a recovery waits only briefly for such a follower, and counts it as caught up', async () => {
+  const { context } = busyCluster()
+  expect(await untilFollowersRead(context, context.nodes, [context.source], pace)).toEqual([])
+  expect(context.now()).toBeLessThan(6 * pace.daBlockTimeMs)
+})
+
+test('a follower that stays further behind than its polls explain has not caught up', async () => {
+  const { context } = busyCluster(30_000)
+  expect(await untilFollowersRead(context, context.nodes, [context.source], pace)).toEqual(['node-1'])
 })
