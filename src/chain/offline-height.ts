@@ -1,4 +1,5 @@
 import { type Command, changes, reads } from '../base/command.ts'
+import { WhyNot } from '../base/why-not.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../evnode/store/store.ts'
 import { asServiceUser, type KnowsUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
@@ -21,25 +22,25 @@ export async function offlineHeight(context: StepContext<MemberFacts>, host: Hos
 }
 
 /**
- * Why the store of a node would not report its height once the node is stopped; null when it would. If only the lock is
+ * Opens the store. Returns why it would not report its height once the node is stopped; null when it would. If only the lock is
  * in the way, program, user and home are right.
  */
-export async function whyStoreIsMute(context: StepContext<MemberFacts>, host: Host): Promise<string | null> {
+export async function whyStoreIsMute(context: StepContext<MemberFacts>, host: Host): Promise<WhyNot | null> {
   const read = await askStore(context, host)
-  return read.kind === 'unreadable' ? whyNot(read) : null
+  return read.kind === 'unreadable' ? new WhyNot(whyNot(read)) : null
 }
 
 /** The same for a node that runs. It holds the store's lock, so the program opens nothing. */
 export async function whyRunningStoreIsMute(
   context: StepContext<MemberFacts>,
   host: Host,
-): Promise<string | null> {
+): Promise<WhyNot | null> {
   const read = await answerTo(
     context,
     host,
     reads(asking(host), heightQuestion(context, host.spec), { timeoutMs: answerMaxMs }),
   )
-  return read.kind === 'unreadable' ? whyNot(read) : null
+  return read.kind === 'unreadable' ? new WhyNot(whyNot(read)) : null
 }
 
 /** The program opens every table, and a long chain has tens of thousands (node.md: Opening a store). */

@@ -131,11 +131,11 @@ export async function whyNotSubmitted(
 ): Promise<NotSubmitted | null> {
   const leader = leaderIn(cluster)
   const missing = await untilSubmitted(context, cluster.members, height, await configOn(context, leader))
-  if (missing === '') return null
+  if (missing === null) return null
   const blocker = blockerOf(await orNull(context, () => accessOf(context, leader)))
   return blocker === undefined
-    ? { why: missing, cure: readLog(leader) }
-    : { why: `${missing}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
+    ? { why: missing.why, cure: readLog(leader) }
+    : { why: `${missing.why}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
 }
 
 export const readLog = ({ spec }: Pick<Host, 'spec'>) =>

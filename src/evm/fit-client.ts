@@ -1,4 +1,5 @@
 import { type Command, changes, sh } from '../base/command.ts'
+import { WhyNot } from '../base/why-not.ts'
 import { heightQuestion } from '../chain/offline-height.ts'
 import type { KnowsUser } from '../host/service-user.ts'
 import type { SeenChain } from '../step/facts.ts'
@@ -49,16 +50,16 @@ export const clientBootSeconds = 30
 /** A client that is being restarted answers within this time. */
 const answerSeconds = 10
 
-/** The host's node must be stopped. Returns why the client does not fit; '' when it does. */
+/** The host's node must be stopped. null when the client fits its store afterwards. */
 export async function fitClient(
   context: ClientContext,
   host: Host,
   heights: Heights,
   seconds = answerSeconds,
-): Promise<string> {
+): Promise<WhyNot | null> {
   const { name } = host.spec
   const [command] = rewindClient(context, host, heights, seconds)
-  if (command === undefined) return ''
+  if (command === undefined) return null
   const { exitCode, stdout, stderr } = await runCommand(context, host, command)
   const blocks = stdout.split('\n').filter(Boolean)
   if (blocks.length > 0)
@@ -66,8 +67,10 @@ export async function fitClient(
       `${name}: its execution client was ahead of its store; evha took block ${blocks.join(', ')} out of it`,
     )
   return exitCode === 0
-    ? ''
-    : `${name}: its execution client does not fit its store, because ${whyIn(stderr).replace(/:$/, '')}`
+    ? null
+    : new WhyNot(
+        `${name}: its execution client does not fit its store, because ${whyIn(stderr).replace(/:$/, '')}`,
+      )
 }
 
 /** A retired member's client would serve its uncommitted block, and end the warm-up of the next migration. */
@@ -77,7 +80,7 @@ export async function fitRetiredClients(
   heights: Readonly<Record<string, number>>,
 ): Promise<void> {
   await onEach(hosts, async (host) => {
-    const why = await orNull(context, () => fitClient(context, host, { own: heights[host.spec.name] }, 0))
-    if (why) context.tell(why)
+    const unfit = await orNull(context, () => fitClient(context, host, { own: heights[host.spec.name] }, 0))
+    if (unfit !== null) context.tell(unfit.why)
   })
 }

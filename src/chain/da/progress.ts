@@ -1,4 +1,5 @@
 import { duration } from '../../base/time-words.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { orNull, until } from '../../step/run-command.ts'
@@ -77,7 +78,7 @@ async function whileRising(
 const tellsAfterMs = 10_000
 
 /**
- * Waits until block `height` is submitted. Returns '' or what is missing. A leader that waits for a full blob may
+ * Waits until block `height` is submitted. null when it is. A leader that waits for a full blob may
  * submit nothing for hours, so it is not waited for.
  */
 export async function untilSubmitted(
@@ -85,8 +86,8 @@ export async function untilSubmitted(
   members: readonly Host[],
   height: number,
   pace: DaPace & Pick<NodeConfig, 'daTimeoutMs'>,
-): Promise<string> {
-  if (!Number.isFinite(pace.daBatchMs)) return ''
+): Promise<WhyNot | null> {
+  if (!Number.isFinite(pace.daBatchMs)) return null
   const beganMs = context.now()
   let submitted = 0
   let isTold = false
@@ -100,8 +101,10 @@ export async function untilSubmitted(
     return submitted
   })
   return isThere
-    ? ''
-    : `block ${height} is not on DA after ${duration(context.now() - beganMs)}; the last one there is ${submitted}`
+    ? null
+    : new WhyNot(
+        `block ${height} is not on DA after ${duration(context.now() - beganMs)}; the last one there is ${submitted}`,
+      )
 }
 
 /** A follower whose included height stays for so many DA blocks has stopped catching up. */

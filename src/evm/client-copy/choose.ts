@@ -64,6 +64,6 @@ export async function hasSnapshot(context: ClientContext): Promise<boolean> {
   const from = context.source.spec.execution?.copyFrom ?? ''
   return (
     copyPeers(context).length > 0 &&
-    whyNotCopied(from, await inspectRest(context, context.source, from)) === ''
+    whyNotCopied(from, await inspectRest(context, context.source, from)) === null
   )
 }

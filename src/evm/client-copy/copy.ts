@@ -132,10 +132,10 @@ async function bySource(context: ClientContext, peers: readonly CopyPeer[], memb
       )
     for (const why of search?.refused ?? []) context.tell(`no donor for ${name}: ${why}`)
     const own = isAtRest ? await layoutOfTaker(context, one.peer, flags) : null
-    const unfit = own === null ? '' : await whySnapshotUnfit(context, context.source, fromOf(context), own)
-    if (unfit !== '')
+    const unfit = own === null ? null : await whySnapshotUnfit(context, context.source, fromOf(context), own)
+    if (unfit !== null)
       throw stuck(
-        `${name} cannot run on the snapshot: ${unfit}`,
+        `${name} cannot run on the snapshot: ${unfit.why}`,
         `give the client of ${name} the same pruning, or put another snapshot there; then \`evha resume\``,
       )
     const donor = search?.donor ?? null
@@ -239,8 +239,8 @@ async function passes(context: StepContext, options: StoreOptions): Promise<numb
 
 async function restNow(context: StepContext): Promise<DirectoryState> {
   const rest = await inspectRest(context, context.source, fromOf(context))
-  const why = whyNotCopied(fromOf(context), rest)
-  if (why !== '') throw torn(context, why)
+  const unusable = whyNotCopied(fromOf(context), rest)
+  if (unusable !== null) throw torn(context, unusable.why)
   return rest
 }
 

@@ -3,6 +3,7 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { reads, script } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { type ExecutionClient, replayMsPerBlock } from '../../evnode/execution.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
@@ -76,21 +77,23 @@ export async function findDonor(
   for (const host of hosts) {
     const found = await orNull(context, () => asDonor(context, host, members.includes(host), client))
     if (found === null) continue
-    const why =
+    const unfit =
       own === null
-        ? `evha finds no process of ev-reth on ${taker.spec.name} to compare a donor with`
-        : whyUnfit(found.layout, own) || whyTooLarge(found.donor)
-    if (why === '') return { donor: found.donor, refused: [...refused] }
-    refused.add(why)
+        ? new WhyNot(`evha finds no process of ev-reth on ${taker.spec.name} to compare a donor with`)
+        : (whyUnfit(found.layout, own) ?? whyTooLarge(found.donor))
+    if (unfit === null) return { donor: found.donor, refused: [...refused] }
+    refused.add(unfit.why)
   }
   return { donor: null, refused: [...refused] }
 }
 
 /** Hours of copying would only end in the same refusal. */
-export const whyTooLarge = ({ host, stateBytes }: Pick<Donor, 'host' | 'stateBytes'>): string =>
+export const whyTooLarge = ({ host, stateBytes }: Pick<Donor, 'host' | 'stateBytes'>): WhyNot | null =>
   (1_000 * stateBytes) / bytesPerSecond.comparedAtBest > pauseMaxMs
-    ? `the client of ${host.spec.name} has ${sizeInWords(stateBytes)} of state, which no host reads within a pause of ${duration(pauseMaxMs)}`
-    : ''
+    ? new WhyNot(
+        `the client of ${host.spec.name} has ${sizeInWords(stateBytes)} of state, which no host reads within a pause of ${duration(pauseMaxMs)}`,
+      )
+    : null
 
 export const noDonorInWords = ({ refused }: DonorSearch): string =>
   `no follower or full node can give the data of its execution client${refused.length === 0 ? '' : `: ${refused.join('; ')}`}`

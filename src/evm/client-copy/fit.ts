@@ -1,6 +1,7 @@
 // Whether one execution client can run on the data of another.
 
 import { reads, script } from '../../base/command.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { changedKeys, releaseIn, type Settings } from '../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { pruningInWords, pruningOf } from '../../evnode/reth/pruning.ts'
@@ -71,23 +72,27 @@ export async function layoutOfTaker(
   return null
 }
 
-/** Why the taker cannot run on the donor's data, as a clause; '' when it can. */
-export function whyUnfit(donor: Layout, taker: Layout): string {
+/** Why the taker cannot run on the donor's data, as a clause; null when it can. */
+export function whyUnfit(donor: Layout, taker: Layout): WhyNot | null {
   for (const { name, version, pruning, splitBy } of [donor, taker]) {
-    if (splitBy !== '') return `the client of ${name} keeps a part of its data elsewhere (${splitBy})`
-    if (version === null) return `the client of ${name} does not name its version (web3_clientVersion)`
+    if (splitBy !== '')
+      return new WhyNot(`the client of ${name} keeps a part of its data elsewhere (${splitBy})`)
+    if (version === null)
+      return new WhyNot(`the client of ${name} does not name its version (web3_clientVersion)`)
     if (pruning === null)
-      return `the ${rethFiles.settings} of ${name} cannot be read, so its pruning is unknown`
+      return new WhyNot(`the ${rethFiles.settings} of ${name} cannot be read, so its pruning is unknown`)
   }
   if (donor.version !== taker.version)
-    return `the client of ${donor.name} is ${donor.version}, and that of ${taker.name} is ${taker.version}`
+    return new WhyNot(
+      `the client of ${donor.name} is ${donor.version}, and that of ${taker.name} is ${taker.version}`,
+    )
   return otherPruning(`the client of ${donor.name}`, donor.pruning ?? {}, taker)
 }
 
 const otherPruning = (what: string, pruning: Settings, { name, pruning: own }: Layout) =>
   own === null || changedKeys(pruning, own).length === 0
-    ? ''
-    : `${what} ${pruningInWords(pruning)}, and the client of ${name} ${pruningInWords(own)}`
+    ? null
+    : new WhyNot(`${what} ${pruningInWords(pruning)}, and the client of ${name} ${pruningInWords(own)}`)
 
 /** The same for a snapshot. reth writes its pruning flags into reth.toml; a snapshot without that file is not judged. */
 export async function whySnapshotUnfit(
@@ -95,10 +100,10 @@ export async function whySnapshotUnfit(
   host: Host,
   dir: string,
   taker: Layout,
-): Promise<string> {
+): Promise<WhyNot | null> {
   const read = script('[ -f "$1" ] && head -c 262144 -- "$1"', `${dir}/${rethFiles.settings}`)
   const toml = await orNull(context, () =>
     runExact(context, host, reads("read the snapshot's pruning", read, { sensitive: true })),
   )
-  return toml === null ? '' : otherPruning(`the client that wrote ${dir}`, pruningOf([], toml), taker)
+  return toml === null ? null : otherPruning(`the client that wrote ${dir}`, pruningOf([], toml), taker)
 }

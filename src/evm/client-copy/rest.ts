@@ -1,4 +1,5 @@
 import { reads, script } from '../../base/command.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
@@ -47,13 +48,17 @@ export async function inspectRest(context: CommonContext, host: Host, dir: strin
   }
 }
 
-/** Why it cannot be copied, as one sentence without its host; '' when it can. */
-export function whyNotCopied(dir: string, { isThere, bytes, openIn, link }: DirectoryState): string {
-  if (!isThere) return `there is no directory ${dir}, from which evha is to copy the execution clients`
-  if (bytes === 0) return `${dir}, from which evha is to copy the execution clients, holds no data`
+/** Why it cannot be copied, as one sentence without its host; null when it can. */
+export function whyNotCopied(dir: string, { isThere, bytes, openIn, link }: DirectoryState): WhyNot | null {
+  if (!isThere)
+    return new WhyNot(`there is no directory ${dir}, from which evha is to copy the execution clients`)
+  if (bytes === 0)
+    return new WhyNot(`${dir}, from which evha is to copy the execution clients, holds no data`)
   if (openIn !== '')
-    return `${dir} is open in the process ${openIn}: a copy of a database under a running client is torn`
+    return new WhyNot(
+      `${dir} is open in the process ${openIn}: a copy of a database under a running client is torn`,
+    )
   return link === ''
-    ? ''
-    : `${dir} holds the link ${link.replace(/^\.\//, '')}: its target would be missing in a copy`
+    ? null
+    : new WhyNot(`${dir} holds the link ${link.replace(/^\.\//, '')}: its target would be missing in a copy`)
 }

@@ -1,4 +1,5 @@
 import { EvhaError } from '../../base/errors.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { onEach, runCommand, runOk, whyIn } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import {
@@ -117,9 +118,9 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
   )
   const tried = await Promise.all(
     ways.map(async ({ peer, way }) => {
-      const why = dryRun ? null : await whyNot(context, way)
-      if (why !== null) relayed(context, peer, why)
-      return why === null ? [[peer, way] as const] : []
+      const refused = dryRun ? null : await tryLogin(context, way)
+      if (refused !== null) relayed(context, peer, refused.why)
+      return refused === null ? [[peer, way] as const] : []
     }),
   )
   const open = new Map(tried.flat())
@@ -132,13 +133,14 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
 }
 
 /** null if the source gets in at the peer with the key, else why not. */
-async function whyNot(context: CopyContext, way: PeerTarget): Promise<string | null> {
+async function tryLogin(context: CopyContext, way: PeerTarget): Promise<WhyNot | null> {
   try {
     const answer = await runCommand(context, context.source, probeLogin(context.source.spec, way))
     if (answer.stdout.includes(knockAnswer)) return null
-    return whyIn(answer.stderr) || 'its sshd runs another command for the key'
+    return new WhyNot(whyIn(answer.stderr) || 'its sshd runs another command for the key')
   } catch (thrown) {
-    if (thrown instanceof EvhaError && thrown.kind === 'timeout') return 'its sshd does not answer in time'
+    if (thrown instanceof EvhaError && thrown.kind === 'timeout')
+      return new WhyNot('its sshd does not answer in time')
     throw thrown
   }
 }

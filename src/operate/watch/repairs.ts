@@ -1,6 +1,7 @@
 import { changes, sh } from '../../base/command.ts'
 import { failureOf } from '../../base/errors.ts'
 import { outdatedInWords } from '../../base/release.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import type { WatchEvent } from '../../check/watch/events.ts'
 import { ageMs } from '../../check/watch/readings.ts'
 import { graceMs, whyNoRepair } from '../../check/watch/repair-rule.ts'
@@ -94,8 +95,8 @@ export class Repairs {
       whyNoRepair(view, node, this.#outSinceMs.get(node) ?? view.atMs) ??
       (await this.#outdated()) ??
       (await this.#otherRun()) ??
-      (await this.#claim(host))
-    if (why !== null) {
+      (await this.#claim(host))?.why
+    if (why !== undefined) {
       this.#say(`${node} is not repaired: ${why}. Type: evha check RUNBOOK`, { node })
       return false
     }
@@ -122,10 +123,10 @@ export class Repairs {
     return `the run ${there.run} of ${there.by} is not finished`
   }
 
-  async #claim(host: Host): Promise<string | null> {
+  async #claim(host: Host): Promise<WhyNot | null> {
     const claim = sh('claim-repair.sh', { evha: host.spec.paths.evha, apartSeconds: String(apartSeconds) })
     const answer = await runOk(this.#context, host, changes('count a repair by a watcher', claim))
-    return answer === 'claimed' ? null : (unclaimed[answer] ?? 'its repairs cannot be counted')
+    return answer === 'claimed' ? null : new WhyNot(unclaimed[answer] ?? 'its repairs cannot be counted')
   }
 
   async #repair(asked: AskedRepair): Promise<void> {

@@ -101,12 +101,12 @@ async function follow(context: RecoverContext, host: Host, peers: readonly strin
     hasPeers: peers.length > 0,
     says: `${name} has`,
   }
-  const refusal = (await startAsFullNode(context, host, peers)) ? await fetched(context, host, wanted) : ''
-  if (!tooFarBack.test(refusal)) return
+  const refusal = (await startAsFullNode(context, host, peers)) ? await fetched(context, host, wanted) : null
+  if (refusal === null || !tooFarBack.test(refusal.why)) return
   await close(context, host)
   // The single sequencer would fail in the same way, after the point of no return.
   throw stuck(
-    `${name}: its execution client is ahead of its store and does not go back; the node said: ${refusal}`,
+    `${name}: its execution client is ahead of its store and does not go back; the node said: ${refusal.why}`,
     `restart the execution client of ${name} with ${backFlag}; then \`evha resume\``,
   )
 }

@@ -95,8 +95,8 @@ export interface Wanted {
   readonly says: string
 }
 
-/** Returns when head and DA-included height no longer rise: '', or the error of a node that can take no more blocks. */
-export async function fetched(context: RecoverContext, host: Host, wanted: Wanted): Promise<string> {
+/** Returns when head and DA-included height no longer rise: null, or the error of a node that can take no more blocks. */
+export async function fetched(context: RecoverContext, host: Host, wanted: Wanted): Promise<WhyNot | null> {
   let [head, included, risenMs, refusal] = [0, 0, context.now(), '']
   await until(context, { timeoutMs: fetchMaxMs, everyMs: 200 }, async () => {
     const now = (await heightOf(context, host)) ?? 0
@@ -117,5 +117,5 @@ export async function fetched(context: RecoverContext, host: Host, wanted: Wante
     const patienceMs = hasAll ? (wanted.hasPeers ? quietMs : 0) : progressMs
     return refusal !== '' || context.now() - risenMs >= patienceMs ? true : null
   })
-  return refusal
+  return refusal === '' ? null : new WhyNot(refusal)
 }

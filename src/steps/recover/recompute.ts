@@ -103,25 +103,26 @@ export async function recompute(
       if (!(await succeeds(context, host, back))) continue
     }
     await runOk(context, host, startCopy(host.spec))
-    const refused = await fetched(context, copy, {
+    const refusal = await fetched(context, copy, {
       height,
       onDa,
       hasPeers: peers.length > 0,
       says: `${name}: the copy has`,
     })
-    const reached = await reachedBy(context, host, refused)
-    if (refused === '' && reached < head)
+    const reached = await reachedBy(context, host, refusal === null)
+    if (refusal === null && reached < head)
       throw stuck(
         `${name}: the copy of its store gets no block above ${reached}, and the store has ${head}; the store is unchanged`,
         `read the copy's log on ${name}: journalctl -u ${copy.spec.unit}; then \`evha resume\``,
       )
-    if (refused === '' || from === 0 || reached >= from + provingBlocks) return { height: reached, refused }
+    if (refusal === null || from === 0 || reached >= from + provingBlocks)
+      return { height: reached, refused: refusal?.why ?? '' }
   }
   throw new Error('the empty copy ends the search')
 }
 
-async function reachedBy(context: RecoverContext, host: Host, refused: string): Promise<number> {
-  const running = refused === '' ? await heightOf(context, fullNodeOf(host)) : null
+async function reachedBy(context: RecoverContext, host: Host, mayRun: boolean): Promise<number> {
+  const running = mayRun ? await heightOf(context, fullNodeOf(host)) : null
   if (running !== null) return running
   await stopFullNode(context, host)
   return offlineHeight(context, fullNodeOf(host))

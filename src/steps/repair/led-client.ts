@@ -50,7 +50,7 @@ export async function copySource(context: RepairContext, found: RepairFacts['che
     const dir = host.spec.execution?.copyFrom
     if (dir === undefined) continue
     const rest = await inspectRest(scene(context, found, host), host, dir)
-    if (whyNotCopied(dir, rest) === '') return host
+    if (whyNotCopied(dir, rest) === null) return host
   }
   return null
 }

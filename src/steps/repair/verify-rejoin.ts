@@ -1,4 +1,5 @@
 import { rethrowUnless } from '../../base/errors.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { heightOf } from '../../chain/head.ts'
 import { daWaitReporter, mustSubmit } from '../../cluster/da-turns.ts'
 import { clusterOf } from '../../cluster/found.ts'
@@ -23,7 +24,7 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
     const { cure, client } = fact(context, 'weighRepair')
     const tried = [...(context.facts.seeBack?.tried ?? []), cure]
     const hasNewClient = context.facts.seeBack?.hasNewClient || client === 'fromStart' || client === 'copy'
-    const notBack = (why: string) => {
+    const notBack = ({ why }: WhyNot) => {
       context.tell(`${member.spec.name} is not healthy: ${why}`)
       return done({
         isBack: false,
@@ -34,8 +35,8 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
         ...(hasNewClient ? { hasNewClient } : {}),
       })
     }
-    const why = await whyNotUp(context)
-    if (why !== '') return notBack(why)
+    const notUp = await waitUntilUp(context)
+    if (notUp !== null) return notBack(notUp)
     const nodes = [...othersOf(context), member]
     const cluster = clusterOf({ nodes, quorum: context.quorum }, fact(context, 'check'))
     const height = (await heightOf(context, member)) ?? 0
@@ -43,13 +44,13 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
       async (thrown: unknown) => {
         rethrowUnless(thrown, 'failed')
         if (askedOf(context).isUnattended || (await follows(context, nodes, height))) throw thrown
-        return thrown.message
+        return new WhyNot(thrown.message)
       },
     )
-    if (typeof healthy === 'string') return notBack(healthy)
+    if (healthy instanceof WhyNot) return notBack(healthy)
     const { voting, head, leader } = healthy
-    const left = await whyNotStaying(context)
-    if (left !== '') return notBack(left)
+    const left = await watchItStay(context)
+    if (left !== null) return notBack(left)
     await mustSubmit(context, { members: nodes, leader }, head)
     return done({ isBack: true, why: '', tried, voting, head })
   },
@@ -64,35 +65,39 @@ async function follows(context: RepairContext, nodes: readonly Host[], above: nu
 /** A node on a nearly full disk becomes healthy, and ends at one of its next writes. */
 const stayMs = 4_000
 
-async function whyNotStaying(context: RepairContext): Promise<string> {
+async function watchItStay(context: RepairContext): Promise<WhyNot | null> {
   const member = memberOf(context)
   const { unit } = await probeMember(context, member)
-  if (unit === null) return ''
+  if (unit === null) return null
   await context.sleep(stayMs)
   const after = await probeMember(context, member)
-  if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return ''
-  return (
-    (await readLastFatalError(context, member, [unit.invocation])) || 'it was healthy, and then exited again'
+  if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return null
+  return new WhyNot(
+    (await readLastFatalError(context, member, [unit.invocation])) || 'it was healthy, and then exited again',
   )
 }
 
-/** Waits until the member serves the chain of the others; returns '' or the reason why it does not. */
-async function whyNotUp(context: RepairContext): Promise<string> {
+/** Waits until the member serves the chain of the others; null when it does. */
+async function waitUntilUp(context: RepairContext): Promise<WhyNot | null> {
   const member = memberOf(context)
   const begun = new Set<string>()
   const reportDaWaits = daWaitReporter(context)
-  const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, dryRun: '' }, async () => {
-    const seen = await probeMember(context, member)
-    reportDaWaits([seen])
-    if (seen.unit === null) return null
-    const { active, invocation } = seen.unit
-    if (isIn(seen) && (seen.height ?? 0) > 0) {
-      const at = await differsAt(context, member, seen.height ?? 0)
-      return at === null ? '' : `its block ${at} differs from that of the other nodes`
-    }
-    if (active !== 'active') begun.add(invocation)
-    if (active !== 'failed' && begun.size < failedStartsMax) return null
-    return (await readLastFatalError(context, member, begun)) || `it exited ${begun.size} times`
-  })
-  return why ?? 'its RPC does not answer'
+  const end = await until<true | WhyNot>(
+    context,
+    { timeoutMs: backTimeoutMs, everyMs: 250, dryRun: true },
+    async () => {
+      const seen = await probeMember(context, member)
+      reportDaWaits([seen])
+      if (seen.unit === null) return null
+      const { active, invocation } = seen.unit
+      if (isIn(seen) && (seen.height ?? 0) > 0) {
+        const at = await differsAt(context, member, seen.height ?? 0)
+        return at === null || new WhyNot(`its block ${at} differs from that of the other nodes`)
+      }
+      if (active !== 'active') begun.add(invocation)
+      if (active !== 'failed' && begun.size < failedStartsMax) return null
+      return new WhyNot((await readLastFatalError(context, member, begun)) || `it exited ${begun.size} times`)
+    },
+  )
+  return end === true ? null : (end ?? new WhyNot('its RPC does not answer'))
 }

@@ -264,19 +264,19 @@ async function keepEditsOfHalt(context: Context, host: Host): Promise<void> {
       await runOk(context, host, keepIfEdited(context, host.spec, path, []))
 }
 
-/** Returns why the members keep the files that they have; '' when they have the old ones. */
-async function goBack(context: Context, seen: readonly MemberStatus[]): Promise<string> {
+/** Returns why the members keep the files that they have; null when they have the old ones. */
+async function goBack(context: Context, seen: readonly MemberStatus[]): Promise<WhyNot | null> {
   const { haltAll: stopped, swapAll: swapped } = context.facts
-  if (stopped === undefined) return ''
+  if (stopped === undefined) return null
   // That host may have a block of the new files.
   if (swapped !== undefined && context.nodes.length < context.runbook.nodes.length)
-    return 'a host does not answer'
-  if (highestHead(seen) > stopped.height) return 'the chain has continued'
+    return new WhyNot('a host does not answer')
+  if (highestHead(seen) > stopped.height) return new WhyNot('the chain has continued')
   await onEach(context.nodes, (host) => stopForGood(context, host))
-  if ((await lastLogged(context)) > stopped.height) return 'the chain has continued'
+  if ((await lastLogged(context)) > stopped.height) return new WhyNot('the chain has continued')
   if (askedOf(context).halt) await onEach(context.nodes, (host) => keepEditsOfHalt(context, host))
   await giveAll(context, 'old')
-  return ''
+  return null
 }
 
 /** After a block with the new files the old ones may compute another state, so then the new ones stay. */
@@ -290,13 +290,15 @@ export const startOld: Step<'startOld', RestartFacts> = {
     const lost = context.runbook.nodes.flatMap(({ name }) => (answers(name) ? [] : name))
     const reached = onlyNodes(context, answers)
     if (!(await isOwner(reached))) return { leftBehind: [] }
-    const why = await goBack(reached, seen)
-    await startEach(reached, why === '' || context.facts.swapAll === undefined ? 'now' : 'next')
+    const notBack = await goBack(reached, seen)
+    await startEach(reached, notBack === null || context.facts.swapAll === undefined ? 'now' : 'next')
     return {
       leftBehind: [
-        ...(why === ''
+        ...(notBack === null
           ? []
-          : [`the members keep the new files, because ${why}; \`evha check RUNBOOK\` shows their state`]),
+          : [
+              `the members keep the new files, because ${notBack.why}; \`evha check RUNBOOK\` shows their state`,
+            ]),
         ...lost.map(
           (name) => `${name} did not answer, and may stay stopped: \`evha repair RUNBOOK ${name}\``,
         ),

@@ -1,6 +1,7 @@
 // What the upgrade of a single sequencer does with execution clients. The switch restarts the sequencer's own.
 
 import { rethrowIfStopped, usage } from '../../base/errors.ts'
+import { WhyNot } from '../../base/why-not.ts'
 import { beside, removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
 import { clientOf, clientOn } from '../../evm/execution.ts'
 import { runningClient } from '../../evm/install/running-client.ts'
@@ -48,28 +49,35 @@ export const clientFiles = (context: UpgradeContext, host: Host) =>
 /** After the switch. With `isNew` the other clients follow the sequencer's. Returns warnings, and the files that stay. */
 export async function endClients(context: UpgradeContext, isNew: boolean) {
   const hosts = context.nodes.filter((host) => restartOf(context, host) !== null)
-  const warnings = await onEach(isNew ? hosts : [], (host) => whyNotChanged(context, host))
+  const failures = await onEach(isNew ? hosts : [], (host) =>
+    host === context.source ? verifyClient(context, host) : restartClientOrRevert(context, host),
+  )
+  const warnings = Object.values(failures).flatMap((failure) => failure?.why ?? [])
   const kept = await onEach(hosts, (host) => runOk(context, host, removeUnused(clientFiles(context, host))))
   // A client's flags say where its forwarders lead.
   const { notes = [] } = isNew && hosts.length > 0 ? await routeAtEnd(context) : {}
   return {
-    notes: [...Object.values(warnings), ...notes].flatMap((why) => (why === '' ? [] : `WARNING: ${why}`)),
+    notes: [...warnings, ...notes].map((why) => `WARNING: ${why}`),
     leftBehind: Object.entries(kept).flatMap(([name, paths]) =>
       paths.split('\n').flatMap((path) => (path === '' ? [] : `${name}: ${path}, as it was before`)),
     ),
   }
 }
 
-/** Restarts a peer's client with its new files. Returns '' when a client runs with them. */
-async function whyNotChanged(context: UpgradeContext, host: Host): Promise<string> {
+/** The switch has restarted this client. null when it runs with the change. */
+async function verifyClient(context: UpgradeContext, host: Host): Promise<WhyNot | null> {
   const [how, asked] = [restartOf(context, host), askedOf(context).client]
-  if (how === null || asked === undefined) return ''
-  if (host === context.source) {
-    const lacks = context.dryRun ? undefined : await notApplied(context, host, how, asked)
-    return lacks === undefined
-      ? ''
-      : `${host.spec.name}: the change ${lacks} has no effect on its execution client`
-  }
+  if (how === null || asked === undefined || context.dryRun) return null
+  const lacks = await notApplied(context, host, how, asked)
+  return lacks === undefined
+    ? null
+    : new WhyNot(`${host.spec.name}: the change ${lacks} has no effect on its execution client`)
+}
+
+/** Restarts a peer's client with its new files, and with the old ones if that fails. null when it runs with the new ones. */
+async function restartClientOrRevert(context: UpgradeContext, host: Host): Promise<WhyNot | null> {
+  const [how, asked] = [restartOf(context, host), askedOf(context).client]
+  if (how === null || asked === undefined) return null
   const restartWith = async (files: 'new' | 'old') => {
     const says = `give the execution client its ${files} files`
     await runOk(context, host, swapFiles(says, host.spec, clientFiles(context, host), files, 'stay'))
@@ -79,11 +87,11 @@ async function whyNotChanged(context: UpgradeContext, host: Host): Promise<strin
   await restartWith('new')
   try {
     await seeNewClient(context, host, how, asked)
-    return ''
+    return null
   } catch (thrown) {
     rethrowIfStopped(thrown, context.signal)
     if (thrown.kind !== 'failed') throw thrown
     await restartWith('old')
-    return `${thrown.message}. It has its old files again; ${thrown.hint}`
+    return new WhyNot(`${thrown.message}. It has its old files again; ${thrown.hint}`)
   }
 }

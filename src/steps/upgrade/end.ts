@@ -84,9 +84,9 @@ async function endOnSource(context: UpgradeContext): Promise<Result> {
 async function notOnDa(context: UpgradeContext, height: number): Promise<string[]> {
   const { source } = context
   const missing = await untilSubmitted(context, [source], height, await configOn(context, source))
-  return missing === ''
+  return missing === null
     ? []
-    : [`WARNING: the new version makes blocks, but ${missing}. Type: evha check RUNBOOK`]
+    : [`WARNING: the new version makes blocks, but ${missing.why}. Type: evha check RUNBOOK`]
 }
 
 /** Throws unless the blocks around the restart are one chain. */

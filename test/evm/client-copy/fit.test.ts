@@ -95,23 +95,23 @@ test.each<[Partial<Layout>, RegExp]>([
   [{ splitBy: '--datadir.static-files' }, /b keeps a part of its data elsewhere/],
 ])('a client with %o is neither donor nor taker', (own, why) => {
   const other = { ...usual, ...own, name: 'b' }
-  expect(whyUnfit(usual, other)).toMatch(why)
-  expect(whyUnfit(other, usual)).toMatch(why)
+  expect(whyUnfit(usual, other)?.why).toMatch(why)
+  expect(whyUnfit(other, usual)?.why).toMatch(why)
 })
 
 test('a snapshot of a client that prunes otherwise is refused too', async () => {
   const dir = scratch()
   const host = { spec: nodeIn(dir), remote: { ...recording('a'), run: runLocal } }
   const why = () => whySnapshotUnfit(contextOf(host, []), host, dir, usual)
-  expect(await why()).toBe('')
+  expect(await why()).toBeNull()
   writeFileSync(`${dir}/reth.toml`, pruned)
-  expect(await why()).toMatch(/prunes account_history .* of a prunes nothing$/)
+  expect((await why())?.why).toMatch(/prunes account_history .* of a prunes nothing$/)
 })
 
 test('a state that no host reads within the pause is refused before the copy', () => {
   const host = { spec: nodeIn('/d') } as Host
-  expect([100e9, 500e9].map((stateBytes) => whyTooLarge({ host, stateBytes }))).toEqual([
-    '',
+  expect([100e9, 500e9].map((stateBytes) => whyTooLarge({ host, stateBytes })?.why)).toEqual([
+    undefined,
     expect.stringContaining('within a pause of 1 min'),
   ])
 })

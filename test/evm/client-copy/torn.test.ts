@@ -59,7 +59,7 @@ test('harm: files copied one after the other while the client runs are a torn da
   const [tree, copy] = [restingTree(from), growingTree({ dataDir: to, unit: '' })]
   // With the guard nobody copies this.
   const before = lookedAt(from)
-  expect(whyNotCopied(from, before)).toMatch(
+  expect(whyNotCopied(from, before)?.why).toMatch(
     /is open in the process \d+ \S+: a copy of a database under a running client is torn$/,
   )
   // Without it: a copy takes longer than a block.
@@ -77,7 +77,7 @@ test('a client on a copy made at rest is at the same block as the other, with it
   await source.kill('SIGTERM')
   const [tree, copy] = [restingTree(from), growingTree({ dataDir: to, unit: '' })]
   const before = lookedAt(from)
-  expect(whyNotCopied(from, before)).toBe('')
+  expect(whyNotCopied(from, before)).toBeNull()
   const here = contentHere(tree)
   expect([...here.keys()]).toEqual(['./db/blocks.jsonl', './db/forkchoice.json'])
   copied(tree, copy, [...here.keys()])

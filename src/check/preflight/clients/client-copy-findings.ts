@@ -82,13 +82,13 @@ export async function inspectPlace(context: CommonContext, one: CopyPeer): Promi
 }
 
 export function restFindings({ spec }: Host, dir: string, rest: DirectoryState): RawFinding[] {
-  const why = whyNotCopied(dir, rest)
-  if (why === '') return []
+  const unusable = whyNotCopied(dir, rest)
+  if (unusable === null) return []
   return [
     blocks(
       'client-copy-unusable',
       spec.name,
-      why,
+      unusable.why,
       'a client with an incomplete database computes a different state, or does not start',
       `mount a snapshot of the client's data at ${dir}, or put a copy there that you made while the client was stopped; name it in the runbook: execution.copyFrom`,
       `the files in ${dir}, and what the processes of ${spec.name} have open`,

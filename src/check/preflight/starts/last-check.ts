@@ -22,12 +22,13 @@ export async function readyToGoAlone(
     mayReturn ? changedSinceTrial(context, [host]) : '',
     fitClient(context, host, { own: heights[name], target }),
   ])
-  if (changed === '' && unfit === '') return
+  const why = changed === '' ? unfit?.why : changed
+  if (why === undefined) return
   const cure =
     changed === '' ? `see that the execution client of ${name} runs, with ${backFlag}` : 'check that file'
-  if (!mayReturn) throw stuck(unfit, `${cure}; then \`evha resume\``)
+  if (!mayReturn) throw stuck(why, `${cure}; then \`evha resume\``)
   throw needsFallback(
-    `${changed || unfit}. The single sequencer may not start, so evha returns to the cluster`,
+    `${why}. The single sequencer may not start, so evha returns to the cluster`,
     `${cure}; then type the command again`,
   )
 }

@@ -70,8 +70,8 @@ export const unfence: MigrationStep<'unfence'> = {
     if (hasWindow(context)) {
       const heights = afterStop(context, source, context.facts.stopSource?.height)
       // A client that does not answer may still fit, so the node gets its try.
-      const why = await orNull(context, () => fitClient(context, source, heights, 0))
-      if (why) context.tell(why)
+      const unfit = await orNull(context, () => fitClient(context, source, heights, 0))
+      if (unfit !== null) context.tell(unfit.why)
     }
     // The key comes first, because with the permit systemd may start the unit at any moment.
     await runOk(context, source, putKeyBack(source.spec))

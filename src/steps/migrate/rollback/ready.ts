@@ -39,13 +39,15 @@ interface HostReady {
 /** A log that is written during the reading may look incomplete once. */
 const raftLogReads = 3
 
-/** Why the store of each stopped member does not report its height, by name. */
+/** Why the store of each stopped member does not report its height, by name. It goes into the journal. */
 export type MuteStores = Readonly<Record<string, string | null>>
 
 /** The question opens the store. */
 export async function askStoppedStores(context: MigrationContext): Promise<MuteStores> {
   return await onEach(membersOf(context), (host) =>
-    orSilent(async () => ((await isUnitUp(context, host)) ? null : whyStoreIsMute(context, host))),
+    orSilent(async () =>
+      (await isUnitUp(context, host)) ? null : ((await whyStoreIsMute(context, host))?.why ?? null),
+    ),
   )
 }
 
@@ -112,7 +114,9 @@ async function inspectHost(
     canReadRaftLog(context, host),
   ])
   const mute =
-    isMember && isUp(unit) ? await whyRunningStoreIsMute(context, host) : (stopped[spec.name] ?? null)
+    isMember && isUp(unit)
+      ? ((await whyRunningStoreIsMute(context, host))?.why ?? null)
+      : (stopped[spec.name] ?? null)
   // On the other hosts files are only moved, so a full disk does not matter.
   const room = roomFindings(spec, host === context.source ? resources : { ...resources, free: {} })
   return {
