@@ -1,7 +1,7 @@
 import { duration } from '../base/time-words.ts'
 import { byRestart, type DaAccess, inspectAccess, slowestMs, submitBlockerIn } from '../chain/da/access.ts'
 import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
-import { placeOf } from '../chain/da/outlook.ts'
+import { daHostPort } from '../chain/da/outlook.ts'
 import { highest, progressOf, untilFollowersRead, untilSubmitted } from '../chain/da/progress.ts'
 import { type DaContext, ownRoute } from '../chain/da/route.ts'
 import { lastBlobsOn } from '../chain/da/stalls.ts'
@@ -50,7 +50,7 @@ export async function daEvidence(
         const present = await configOn(context, host)
         const route = { ...present, ...(changing.includes(host) ? await ownRoute(context, host) : {}) }
         const access = await inspectAccess(context, host, route, byRestart)
-        const isMoved = access.head.kind === 'ok' && placeOf(route) !== placeOf(present)
+        const isMoved = access.head.kind === 'ok' && daHostPort(route) !== daHostPort(present)
         return { ...access, lacksBlobs: isMoved && (await lastBlobsOn(context, host, route)) === 'lost' }
       }),
     ),
@@ -72,7 +72,7 @@ export async function daEvidence(
           ({ spec, route }) =>
             [
               '',
-              `DA on ${placeOf(route)} lacks the chain's blobs, so it is another network or has lost them; finality would stop on ${spec.name}`,
+              `DA on ${daHostPort(route)} lacks the chain's blobs, so it is another network or has lost them; finality would stop on ${spec.name}`,
             ] as const,
         ),
       ...(forced === '' ? [] : [['forced inclusion', forced] as const]),
@@ -171,7 +171,7 @@ export function daWaitReporter(context: DaContext): (seen: readonly MemberStatus
     if (blocker !== undefined) context.tell(`${host.spec.name} waits for DA at its start: ${blocker.what}`)
     else if (ms >= upWithinMs / 2)
       context.tell(
-        `${host.spec.name} waits for DA at its start, about ${duration(ms)}: ${placeOf(access.route)} is slow`,
+        `${host.spec.name} waits for DA at its start, about ${duration(ms)}: ${daHostPort(access.route)} is slow`,
       )
   }
   return (seen) => {

@@ -30,7 +30,7 @@ export function takeLock(
   stateDir: string,
   hold: { readonly chain: string; readonly run: string; readonly now?: () => number },
 ): HeldLock {
-  const place = placeOf(stateDir, hold.chain)
+  const place = lockLocation(stateDir, hold.chain)
   const owner: LockOwner = {
     ...ownIdentity(),
     chain: hold.chain,
@@ -55,7 +55,7 @@ export function takeLock(
 
 /** Releases the lock; does nothing when another hold has it by now. */
 export function releaseLock(stateDir: string, held: { readonly owner: LockOwner }): void {
-  const place = placeOf(stateDir, held.owner.chain)
+  const place = lockLocation(stateDir, held.owner.chain)
   if (readOwner(place)?.nonce !== held.owner.nonce) return
   rmSync(place.path, { force: true })
   syncDirectory(place.directory)
@@ -66,7 +66,7 @@ export function readLock(
   stateDir: string,
   chain: string,
 ): { readonly owner: LockOwner; readonly liveness: Liveness; readonly path: string } | undefined {
-  const place = placeOf(stateDir, chain)
+  const place = lockLocation(stateDir, chain)
   const owner = readOwner(place)
   return owner === undefined ? undefined : { owner, liveness: livenessOf(owner), path: place.path }
 }
@@ -78,7 +78,7 @@ interface LockLocation {
   readonly path: string
 }
 
-function placeOf(stateDir: string, chain: string): LockLocation {
+function lockLocation(stateDir: string, chain: string): LockLocation {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(chain)) {
     throw usage(`${JSON.stringify(chain)} cannot name a lock`, 'fix the chain id in the runbook')
   }

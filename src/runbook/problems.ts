@@ -24,7 +24,7 @@ export function problemsOf(issues: readonly Issue[], written: WrittenValue): Pro
 function problemOf(issue: Issue, written: WrittenValue): LocatedProblem[] {
   const { value } = written
   if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => unknownKey(key, issue.path, value))
-  const place = placeOf(issue.path, value)
+  const place = keyInWords(issue.path, value)
   // A forbidden key is refused with any value, even an empty one.
   if (isAbsent(issue.input) && issue.code !== 'custom') return [missing(issue.path, place)]
   if (issue.code === 'invalid_union') {
@@ -51,7 +51,7 @@ function branchMeant(issue: z.core.$ZodIssueInvalidUnion): readonly Issue[] {
 }
 
 function unknownKey(key: string, path: readonly PropertyKey[], value: unknown): LocatedProblem {
-  const where = path.length === 0 ? 'at the top of the runbook' : `in ${placeOf(path, value)}`
+  const where = path.length === 0 ? 'at the top of the runbook' : `in ${keyInWords(path, value)}`
   const { says, ...found } = keyMeant(key, path)
   return {
     path: [...path, key],
@@ -108,7 +108,7 @@ function missing(path: readonly PropertyKey[], place: string): LocatedProblem {
 }
 
 /** `ssh.port of node-3` for the path `nodes[2].ssh.port`. */
-export function placeOf(path: readonly PropertyKey[], value: unknown): string {
+export function keyInWords(path: readonly PropertyKey[], value: unknown): string {
   const [first, index, ...rest] = path
   if (first !== 'nodes' || typeof index !== 'number') return path.map(String).join('.')
   const node = nodeLabel(value, index)

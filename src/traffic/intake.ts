@@ -85,7 +85,7 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
   const isHeld = holds(context, stopping)
   // The run reports the proxies' counters also without a hold. `seenUsers` names a proxy that does not answer.
   if (!isHeld) await tellProxies(context, countFor(context.run), () => undefined)
-  const lastly = await lastWaitOf(context, stopping)
+  const lastly = await pauseDaBeforeStop(context, stopping)
   if (!isHeld) {
     // The sequencer may never store its last block, so its WebSockets are closed first.
     if (context.runbook.traffic.route !== null && stopping.who === single)
@@ -117,7 +117,7 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
 }
 
 /** Pauses the producer's submissions to DA. Returns what is still to wait for at the moment of the stop. */
-async function lastWaitOf(
+async function pauseDaBeforeStop(
   context: NodesContext,
   { who, lastly, daPause }: Stopping,
 ): Promise<LastWait | undefined> {

@@ -80,7 +80,7 @@ export async function keepRoute(context: NodesContext, nextLeader?: string): Pro
 }
 
 /** For the end of a run whose cluster runs already: a route that cannot be installed is a note, not a failure. */
-export async function routeAtEnd(context: NodesContext): Promise<Notes> {
+export async function installRouteAtEnd(context: NodesContext): Promise<Notes> {
   try {
     return (await installRoute(context)) === null ? {} : { routeStays: routeNote(context) }
   } catch (thrown) {

@@ -171,7 +171,7 @@ const inNetwork = `pid=$(docker inspect --format '{{.State.Pid}}' "$0") && [ "$p
 exec nsenter --target "$pid" --net --setuid 65534 --setgid 65534 "$@"`
 
 /** The words before a forwarder's program, and its rights. */
-const placeOf = ({ container }: Listener) =>
+const forwarderRights = ({ container }: Listener) =>
   container === undefined
     ? { before: '', user: 'nobody', rights: `\n${sandbox}` }
     : {
@@ -200,7 +200,7 @@ FreeBind=yes
 [Install]
 WantedBy=sockets.target
 `
-  const { before, user, rights } = placeOf(to)
+  const { before, user, rights } = forwarderRights(to)
   // It logs each refused connection, five a second while the node is down. It takes an IPv6 address only without brackets.
   // A shutdown stops it after the node, which may take a while to hand over.
   const service = `${head}StartLimitIntervalSec=0

@@ -10,11 +10,11 @@ import type { Host } from '../../step/step.ts'
 import { askDa, type DaAnswers, type Submitter } from './answers.ts'
 import {
   cannotSubmit,
+  daHostPort,
   frozenFindings,
   fundFindings,
   keyFindings,
   networkFindings,
-  placeOf,
   tokenFindings,
 } from './outlook.ts'
 import { daPlaceOf, isLocalDa, isOnHost, localDaInWords } from './places.ts'
@@ -89,7 +89,7 @@ const unfollowed = ({ spec, route }: DaAnswers): Finding =>
   blocks(
     'da-ends-subscriptions',
     spec.name,
-    `DA on ${placeOf(route)} ends every subscription, as the local DA does before v1.0.0`,
+    `DA on ${daHostPort(route)} ends every subscription, as the local DA does before v1.0.0`,
     'a follower then reads nothing from DA, so its blocks never become final',
     `run the local DA of ${knownVersion} in its place, with its new image in Compose; it starts without the old blobs, so do that before you migrate`,
     'blob.Subscribe, called from that host',
@@ -99,7 +99,7 @@ type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
 
 function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
   const { spec, route, token } = answers
-  const place = placeOf(route)
+  const place = daHostPort(route)
   const { host, port } = daTarget(route.daAddress)
   const found = (what: string, cure: string) =>
     blocks(
@@ -155,7 +155,7 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
 }
 
 function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, change: Change): Finding {
-  const place = placeOf(route)
+  const place = daHostPort(route)
   const seen = `blob.Submit without blobs, called from that host: ${wordsOf(submit)}`
   if (isDenied(submit))
     return blocks(
@@ -196,7 +196,7 @@ export function jointFindings(all: readonly DaAnswers[], producer?: string): Fin
 
 /** A DA node on loopback belongs to its own host. */
 const nodeOf = ({ spec, route }: DaAnswers) =>
-  isLoopback(daTarget(route.daAddress).host) ? `${spec.name} ${placeOf(route)}` : placeOf(route)
+  isLoopback(daTarget(route.daAddress).host) ? `${spec.name} ${daHostPort(route)}` : daHostPort(route)
 
 function singlePoints(all: readonly DaAnswers[]): Finding[] {
   const cure = all.some(({ tip }) => isLocalDa(tip))
@@ -213,7 +213,7 @@ function singlePoints(all: readonly DaAnswers[]): Finding[] {
       `its host also has the DA node of ${users.map((one) => one.spec.name).join(', ')}: a single point of failure`,
       'when this host fails, the cluster survives but those members cannot submit',
       cure,
-      `their da.address is ${placeOf(user.route)}`,
+      `their da.address is ${daHostPort(user.route)}`,
     )
   })
   const [first] = all
@@ -223,7 +223,7 @@ function singlePoints(all: readonly DaAnswers[]): Finding[] {
     notes(
       'da-shared',
       everyNode,
-      `all members share the DA node on ${placeOf(first.route)}: a single point of failure`,
+      `all members share the DA node on ${daHostPort(first.route)}: a single point of failure`,
       why,
       cure,
       'da.address of each member',

@@ -9,7 +9,7 @@ import type { DaAnswers } from './answers.ts'
 export const cannotSubmit = 'as leader it would make blocks that never reach DA'
 
 /** Without user, password and path, because hosted DA nodes have a key there. */
-export function placeOf({ daAddress }: { readonly daAddress: string }): string {
+export function daHostPort({ daAddress }: { readonly daAddress: string }): string {
   const { host, port } = daTarget(daAddress)
   return hostPort(host, port)
 }
@@ -25,7 +25,7 @@ export function tokenFindings({ spec, route, token, atMs }: DaAnswers, change: s
   const endsMs = token?.endsMs ?? null
   if (endsMs === null || endsMs - atMs > warnsMs) return []
   const leftMs = endsMs - atMs
-  const own = `its token for DA on ${placeOf(route)}`
+  const own = `its token for DA on ${daHostPort(route)}`
   const cure = `make a new one on that DA node with \`celestia light auth write\`, write it into a file on ${spec.name}, and ${change}`
   const seen = `the token's ExpiresAt is ${new Date(endsMs).toISOString()}`
   const why = 'DA does not check an open connection again, so the node fails at its next start or election'
@@ -56,7 +56,8 @@ export function fundsLastMs({ funds, pays }: DaAnswers): number | null {
 export function fundFindings(answers: DaAnswers): Finding[] {
   const { spec, route, funds, pays, isGranted } = answers
   if (isGranted) return []
-  const named = (account: string) => `${account === '' ? 'the account' : account} of DA on ${placeOf(route)}`
+  const named = (account: string) =>
+    `${account === '' ? 'the account' : account} of DA on ${daHostPort(route)}`
   const send = (account: string) =>
     `send funds to ${account === '' && answers.ownAccount.kind === 'ok' ? answers.ownAccount.value : account || 'that account'}`
   const balances = funds.flatMap(({ account, balance }) =>
@@ -100,7 +101,7 @@ export function frozenFindings({ spec, route, tip, funds, atMs }: DaAnswers): Fi
     blocks(
       'da-frozen',
       spec.name,
-      `DA on ${placeOf(route)} ${refusal === undefined ? `has had no new block for ${daysInWords(ageMs)}` : 'does not reach its consensus node'}`,
+      `DA on ${daHostPort(route)} ${refusal === undefined ? `has had no new block for ${daysInWords(ageMs)}` : 'does not reach its consensus node'}`,
       cannotSubmit,
       'check that the consensus node at its --core.ip runs and is synced, then restart that DA node',
       refusal === undefined || refusal.kind === 'ok'
@@ -119,7 +120,7 @@ export function keyFindings({ spec, route, ownAccount }: DaAnswers): Finding[] {
     (others.length === route.daSigningAddresses.length ? warns : notes)(
       'da-signer-unknown',
       spec.name,
-      `DA on ${placeOf(route)} may have no key for the signing address ${others.join(', ')}`,
+      `DA on ${daHostPort(route)} may have no key for the signing address ${others.join(', ')}`,
       'a DA node submits only with the accounts in its own keyring',
       `look for it in \`cel-key list\` on that DA node; if it is missing, write ${ownAccount.value} into the runbook: da.signingAddresses of ${spec.name}`,
       `state.AccountAddress, called from that host: ${ownAccount.value}`,
@@ -147,7 +148,7 @@ export function networkFindings(all: readonly DaAnswers[], first?: string): Find
       blocks(
         'da-other-network',
         name,
-        `its DA node on ${placeOf(route)} is on the network ${network}, and that of ${usual?.name} on ${usual?.network}`,
+        `its DA node on ${daHostPort(route)} is on the network ${network}, and that of ${usual?.name} on ${usual?.network}`,
         'as leader it would send the blocks to a network that no full node reads',
         `start that DA node with --p2p.network for ${usual?.network}, or name another one in the runbook under \`da\` of ${name}`,
         'header.chain_id of header.LocalHead, called from each host',

@@ -20,7 +20,7 @@ import { unitPath } from '../../host/systemd/unit-files.ts'
 import { type Finding, warns } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
-import { placeOf } from './outlook.ts'
+import { daHostPort } from './outlook.ts'
 import { type Limit, limitOf, pollsBehind } from './request-limit.ts'
 import { type DaContext, daBy, ownRoute } from './route.ts'
 
@@ -129,7 +129,7 @@ export const buildCannotPoll = (name: string, cure = upgradeCure): Finding =>
 export const loginRefused = (name: string, route: Pick<DaRoute, 'daAddress'>): Finding =>
   subscribes(
     name,
-    `DA on ${placeOf(route)} refuses the user name that would make it poll`,
+    `DA on ${daHostPort(route)} refuses the user name that would make it poll`,
     'give the member a token of that DA node, with `da.tokenFile` in the runbook; or let that endpoint ignore Basic auth, or refuse WebSockets',
     `header.LocalHead, called from that host with and without ${pollUser} in the address`,
   )
@@ -142,7 +142,7 @@ export function limitFindings(
   restart = 'evha restart RUNBOOK',
 ): Finding[] {
   if (!limit || limit === 'none') return []
-  const takes = `DA on ${placeOf({ daAddress })} ${limit.says}`
+  const takes = `DA on ${daHostPort({ daAddress })} ${limit.says}`
   const raise = 'let the way to that DA node take requests of 16 MiB; in nginx: client_max_body_size 16m'
   const seen = 'header.LocalHead, padded with spaces and called from that host'
   if (limit.webSocket && !isPolled(daAddress))

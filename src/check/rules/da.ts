@@ -3,7 +3,7 @@ import { sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
 import { byCommand, byRestart, jointFindings, submitBlockerIn } from '../../chain/da/access.ts'
 import { downtimesInWords } from '../../chain/da/forced.ts'
-import { placeOf } from '../../chain/da/outlook.ts'
+import { daHostPort } from '../../chain/da/outlook.ts'
 import { falseHeightsInWords, type Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
 import { readLog } from '../../cluster/da-turns.ts'
@@ -153,7 +153,7 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: R
       return {
         ...found('', blobsLostCure(byCommand(restartOf(roster))(node.spec))),
         id: 'da-blobs-lost',
-        what: `DA on ${placeOf(known(node.da).route)} has lost the chain's blobs, so its DA-included height stays at ${one.height}`,
+        what: `DA on ${daHostPort(known(node.da).route)} has lost the chain's blobs, so its DA-included height stays at ${one.height}`,
         why: 'the members still have every block. But DA no longer proves the blocks that were submitted before, and no node can sync them from DA',
         evidence: `this member has read block ${one.height} on DA, and its DA node has nothing at that place now`,
       }

@@ -62,9 +62,9 @@ const optionsOf = (host: string, { name, identity, knownHosts }: Options): Attac
 })
 
 /** Shows the plan, asks, and carries it out; null when the operator declined or could not be asked. */
-export function attachAsked(wishes: AttachOptions, shared: SharedOptions): Promise<Attachment | null> {
+export function attachAsked(request: AttachOptions, shared: SharedOptions): Promise<Attachment | null> {
   return attach(
-    wishes,
+    request,
     (shown) => consentTo(attachLines(shown), shared),
     (shown) => consentToPause(shown, shared),
     terminalPassphrase(terminalOf(shared)),

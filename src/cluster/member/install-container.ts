@@ -13,7 +13,7 @@ import {
   type ImageProgram,
 } from '../../host/container/compose-file.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
-import { bringImage, type PinnedImage, pinnedImage } from '../../host/container/image.ts'
+import { bringImage, type PinnedImage, pinImageOn } from '../../host/container/image.ts'
 import {
   containerFiles,
   launcherText,
@@ -36,7 +36,7 @@ export async function installContainer(
   unit: Unit,
 ): Promise<void> {
   const { spec } = peer
-  const image = await imageOf(context, context.source)
+  const image = await pinSourceImage(context, context.source)
   await bringImage(context, context.source, peer, image)
   const files = [
     passphraseFileOf(spec, fact(context, 'check').passphraseFile),
@@ -78,9 +78,12 @@ async function aboutImage(context: CommonContext, source: Host) {
 }
 
 /** The image that the source's container has. */
-export async function imageOf(context: CommonContext, source: Host): Promise<PinnedImage & ImageProgram> {
+export async function pinSourceImage(
+  context: CommonContext,
+  source: Host,
+): Promise<PinnedImage & ImageProgram> {
   const { id, name, program } = await aboutImage(context, source)
-  return { ...(await pinnedImage(context, source, id, name)), program }
+  return { ...(await pinImageOn(context, source, id, name)), program }
 }
 
 /** For a gate: the images that new members get. */

@@ -14,7 +14,10 @@ import { removeContainer } from './install-container.ts'
 import { endTrials } from './trial/trial.ts'
 
 /** Makes every host as it was before it got a member, file by file. A host without notes was not touched. */
-export async function bareAgain(context: StepContext<MemberFacts>, hosts: readonly Host[]): Promise<void> {
+export async function makeBareAgain(
+  context: StepContext<MemberFacts>,
+  hosts: readonly Host[],
+): Promise<void> {
   await onEach(hosts, async (host) => {
     const { spec } = host
     if (!(await fileExists(context, host, ownDir(spec)))) return

@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { dataDirName } from '../../evnode/home.ts'
-import { wholly } from '../../host/copy/store-digests.ts'
+import { readAllDigests } from '../../host/copy/store-digests.ts'
 import { type CopyContext, listStores } from '../../host/copy/store-list.ts'
 import { copyPass } from '../../host/copy/store-pass.ts'
 import { lockDir, storeTree, type Tree } from '../../host/files/tree.ts'
@@ -34,7 +34,7 @@ export async function stageBestStore(context: CopyContext, best: Host, says: str
   const { spec } = source
   const scene = { ...context, source: best, peers: [source], nodes: [best, source] }
   const still = { source: 'still' } as const
-  const listed = await wholly(scene, still, await listStores(scene, scene.nodes, still))
+  const listed = await readAllDigests(scene, still, await listStores(scene, scene.nodes, still))
   const there = listed[best.spec.name]?.manifest ?? new Map()
   const { toRemove } = difference(there, listed[spec.name]?.manifest ?? new Map())
   await runOk(context, source, makePlace(spec, toRemove))

@@ -69,8 +69,8 @@ export const clientCopy = {
     // An earlier attempt may have left one. It would drive the client, and its store is older than the copy.
     await onEachOf(inPlace, ({ peer }) => removeFullNode(context, peer))
     await onEachOf(inPlace, (one) => swap(context, one))
-    const heads = await onEachOf([...inPlace, ...at('swapped')], (one) => standsOnIt(context, one))
-    await onEachOf(at('made'), (one) => settled(context, one))
+    const heads = await onEachOf([...inPlace, ...at('swapped')], (one) => verifyAndSettleCopy(context, one))
+    await onEachOf(at('made'), (one) => settleCopy(context, one))
     return { bytes, heads }
   },
 
@@ -187,7 +187,7 @@ async function copyTo(
     },
   }
   // A plan does not read terabytes to count the files.
-  if (context.dryRun) return printed(context, peers, options)
+  if (context.dryRun) return printCopy(context, peers, options)
   if (donor !== null) {
     context.tell(`${namesOf(peers)}: copying ${donorInWords(context, donor)}`)
     const scene = {
@@ -198,7 +198,7 @@ async function copyTo(
     }
     return copyFromDonor(scene, donor, options.tree)
   }
-  const bytes = await passes(
+  const bytes = await copyUntilEqual(
     { ...context, nodes: [context.source, ...hostsOf(peers)], peers: hostsOf(peers) },
     options,
   )
@@ -207,7 +207,7 @@ async function copyTo(
   throw torn(context, `${fromOf(context)} changed while it was copied: such a copy of a database is torn`)
 }
 
-async function printed(
+async function printCopy(
   context: StepContext,
   peers: readonly CopyPeer[],
   options: StoreOptions,
@@ -219,7 +219,7 @@ async function printed(
   return 0
 }
 
-async function passes(context: StepContext, options: StoreOptions): Promise<number> {
+async function copyUntilEqual(context: StepContext, options: StoreOptions): Promise<number> {
   const startedMs = context.now()
   return withDirectCopy(context, passTimeoutMs(context, options) * passesMax, async (ways) => {
     let bytes = 0
@@ -269,7 +269,7 @@ async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<v
 }
 
 /** Waits for the client and compares its newest block with the source's client; returns its number. */
-async function standsOnIt(context: ClientContext, one: CopyPeer): Promise<number> {
+async function verifyAndSettleCopy(context: ClientContext, one: CopyPeer): Promise<number> {
   const { peer, client } = one
   const { name } = peer.spec
   const waits = { timeoutMs: upTimeoutMs, everyMs: pollEveryMs, dryRun: 0 }
@@ -299,11 +299,11 @@ async function standsOnIt(context: ClientContext, one: CopyPeer): Promise<number
       )
     context.tell(`${name}: its execution client stands on the copied data, at block ${head}`)
   }
-  await settled(context, one)
+  await settleCopy(context, one)
   return head
 }
 
-const settled = (context: StepContext, { peer, client }: CopyPeer) =>
+const settleCopy = (context: StepContext, { peer, client }: CopyPeer) =>
   runOk(context, peer, settle(client, madePath(context, peer.spec, client)))
 
 async function hashOf(context: StepContext, host: Host, number: number): Promise<string | null> {

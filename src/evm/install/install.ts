@@ -4,7 +4,7 @@ import { ownClientWords } from '../../evnode/client-command.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
 import { rethFiles } from '../../evnode/reth-network.ts'
 import { nodeCommand, type Unit } from '../../evnode/unit/unit.ts'
-import { bringImage, pinnedImage } from '../../host/container/image.ts'
+import { bringImage, pinImageOn } from '../../host/container/image.ts'
 import { digests, readDigests } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
@@ -55,7 +55,7 @@ export async function installPlanned(
   const { spec } = host
   context.tell(`${spec.name}: installing the execution client as ${plan.unit}`)
   await runOk(context, host, prepareHost(context, plan, nodeUser))
-  const image = runs.kind === 'host' ? null : await pinnedImage(context, from, runs.imageId, runs.image)
+  const image = runs.kind === 'host' ? null : await pinImageOn(context, from, runs.imageId, runs.image)
   if (image !== null) await bringImage(context, from, host, image)
   const program = image === null ? await bringProgram(context, plan) : running.program
   const owner = runs.kind === 'host' ? runs.user : runs.ids

@@ -9,7 +9,7 @@ import { flattened, type Settings } from '../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { objectOr } from '../../evnode/json.ts'
 import { withClientFlags, withService } from '../../evnode/unit/edit-flags.ts'
-import { type ImageOnHost, type PinnedImage, pinnedImage, shareImage } from '../../host/container/image.ts'
+import { type ImageOnHost, type PinnedImage, pinImageOn, shareImage } from '../../host/container/image.ts'
 import { readSecretFile } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { restartUnit } from '../../host/systemd/systemd.ts'
@@ -84,7 +84,7 @@ export async function installNewClient(
       `its execution client ${runs.kind === 'host' ? 'has no container' : 'runs in a container'}`,
       'give --client-binary for programs of a host, and --client-image for containers',
     )
-  const newImage = image === undefined ? await imageOfMovedTag(context, host, running) : found
+  const newImage = image === undefined ? await pinIfTagMoved(context, host, running) : found
   const edit = { ...change, image: newImage?.image ?? image }
   const written = compose === null ? await commandFile(context, host, unit) : null
   const started =
@@ -116,7 +116,7 @@ export async function installNewClient(
 }
 
 /** A restart makes the container again, from its name. If that names another image by now, the present one is pinned. */
-async function imageOfMovedTag(
+async function pinIfTagMoved(
   context: CommonContext,
   host: Host,
   { runs }: RunningClient,
@@ -124,7 +124,7 @@ async function imageOfMovedTag(
   if (runs.kind === 'host') return undefined
   const look = reads('look for the image', ['docker', 'image', 'inspect', '--format', '{{.Id}}', runs.image])
   if ((await runCommand(context, host, look)).stdout.trim() === runs.imageId) return undefined
-  return { ...(await pinnedImage(context, host, runs.imageId, runs.image)), on: host.spec.name }
+  return { ...(await pinImageOn(context, host, runs.imageId, runs.image)), on: host.spec.name }
 }
 
 /** The swap gives each file the mode of the present one. An old version from an earlier restart must not come back. */

@@ -38,16 +38,16 @@ interface FullNodeStates {
  * removed. Returns the peers whose client cannot go back to the full node's store, because these need a newer one.
  * Throws when a node ends at each start for another reason.
  */
-export async function staleOnes(
+export async function restartStalled(
   context: ClientContext,
   far: readonly Host[],
   seen: FullNodeStates,
 ): Promise<readonly Host[]> {
-  const stale = await onEach(far, (peer) => isStale(context, peer, seen))
+  const stale = await onEach(far, (peer) => restartIfStalled(context, peer, seen))
   return far.filter(({ spec }) => stale[spec.name])
 }
 
-async function isStale(
+async function restartIfStalled(
   context: ClientContext,
   peer: Host,
   { following, filled }: FullNodeStates,

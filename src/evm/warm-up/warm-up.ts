@@ -12,7 +12,7 @@ import { installFullNodes, planFullNodes } from './install.ts'
 import { type Pace, paceInLog } from './pace.ts'
 import { fullNodeOf } from './place.ts'
 import { behind, Following, followingText } from './progress.ts'
-import { staleOnes, startFullNodeOn } from './stall-detection.ts'
+import { restartStalled, startFullNodeOn } from './stall-detection.ts'
 
 const pollEveryMs = 1_000
 const verifyTimeoutMs = 60_000
@@ -62,7 +62,7 @@ export const warmUp = {
       const far = await farOnes(context, following)
       if (far.length === 0) break
       context.passing(followingText(following, blockTimeMs))
-      const stale = await staleOnes(context, far, { following, filled })
+      const stale = await restartStalled(context, far, { following, filled })
       await startFilled(context, stale)
       for (const peer of stale) {
         filled.add(peer)

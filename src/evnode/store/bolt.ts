@@ -81,7 +81,7 @@ async function entriesBelow(
   const found: { readonly value: Range; readonly head: Buffer | null }[] = []
   await walkBack(read, pageBytes, [top], (page) => {
     for (let i = page.count - 1; i >= 0 && found.length < max; i--) {
-      const { at, bytes } = placeOf(page, i)
+      const { at, bytes } = elementOffsets(page, i)
       const length = Math.min(bytes, headBytes)
       const isHere = at + length <= page.bytes.length
       found.push({
@@ -122,7 +122,7 @@ async function rootOf(
     // Raft's two buckets fit one leaf.
     if (page.flags !== isLeaf || bytes.readUInt32LE(headerBytes + i * elementBytes) !== isBucket)
       throw new NotBolt('its root names no buckets')
-    const { at, key } = placeOf(page, i)
+    const { at, key } = elementOffsets(page, i)
     if (bytes.toString('latin1', key, at) !== bucket) continue
     const first = Number(bytes.readBigUInt64LE(at))
     // A small bucket is inside its parent.
@@ -185,7 +185,7 @@ function childrenOf({ bytes, count }: Page): number[] {
  * Where key and value of a leaf's element begin, in bytes of its page and the following ones; `bytes` is the size of
  * the value.
  */
-function placeOf(
+function elementOffsets(
   { bytes }: Page,
   i: number,
 ): { readonly key: number; readonly at: number; readonly bytes: number } {

@@ -16,7 +16,7 @@ export interface PinnedImage {
 const contentOf = (image: string) =>
   reads('look for the image', script('. image-content.sh\nimage_content "$1"', image))
 
-export async function pinnedImage(
+export async function pinImageOn(
   context: CommonContext,
   host: Host,
   id: string,

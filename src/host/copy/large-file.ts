@@ -53,7 +53,7 @@ async function copyRanges(
 ): Promise<Copied> {
   const { source } = context
   const part = partOf(path, entry)
-  const first = begunOf(path, entry, stream.to, there)
+  const first = resumeOffset(path, entry, stream.to, there)
   const look = await runOk(context, source, inspectLargeFile(treeOn(options, source), path))
   const { mode, ranges } = readLargeFile(look, entry.size)
   const gently = isBesideChain(context, source, options)
@@ -100,7 +100,7 @@ async function copyRanges(
 }
 
 /** How far all of these peers have come with a copy that was interrupted, bytes. */
-export function begunOf(
+export function resumeOffset(
   path: string,
   entry: ManifestEntry,
   to: Stream['to'],

@@ -48,7 +48,7 @@ export function settledIn({ manifest, seconds }: Listed): (path: string) => bool
  * The manifests of source and peers, with the digests that decide whether a peer already has a file. Only files of the same size are
  * read for that. Files that a peer lacks are copied in any case, and read then.
  */
-export async function compared(
+export async function readDigestsToCompare(
   context: CopyContext,
   options: StoreOptions,
   listed: Readonly<Record<string, Listed>>,
@@ -76,7 +76,7 @@ export async function compared(
   const hosts = [...toRead.keys()]
   const read = await onEach(hosts, (host) => {
     const onBytes = (done: number) => progress.moved(hosts.indexOf(host), done)
-    return digestsOf(context, host, options, {
+    return readAndNoteDigests(context, host, options, {
       manifest: manifestIn(listed, host.spec.name),
       paths: toRead.get(host) ?? [],
       onBytes,
@@ -99,7 +99,7 @@ interface ToRead {
 }
 
 /** Reads these files on a host, which notes their digests, and returns the manifest with them. Files that have vanished are left out. */
-export async function digestsOf(
+export async function readAndNoteDigests(
   context: CopyContext,
   host: Host,
   options: StoreOptions,
@@ -193,7 +193,7 @@ export function slicesOf(paths: readonly string[], manifest: Manifest, bytesMax:
 }
 
 /** The same lists with every digest: reads all files that have none. */
-export async function wholly(
+export async function readAllDigests(
   context: CopyContext,
   options: StoreOptions,
   listed: Readonly<Record<string, Listed>>,
@@ -202,6 +202,9 @@ export async function wholly(
   return onEach(hosts, async (host) => {
     const list = listed[host.spec.name] ?? { id: '', seconds: 0, manifest: new Map() }
     const paths = unreadIn(list.manifest)
-    return { ...list, manifest: await digestsOf(context, host, options, { manifest: list.manifest, paths }) }
+    return {
+      ...list,
+      manifest: await readAndNoteDigests(context, host, options, { manifest: list.manifest, paths }),
+    }
   })
 }

@@ -3,9 +3,9 @@ import { type Difference, difference, type Listed, type Manifest } from '../list
 import { isPart, partOf } from '../transfer/read-parts.ts'
 import type { DirectWays } from './direct-ways.ts'
 import { PassProgress } from './pass-progress.ts'
-import { bytesOf, compared, settledIn } from './store-digests.ts'
+import { bytesOf, readDigestsToCompare, settledIn } from './store-digests.ts'
 import { type CopyContext, listStores, type StoreOptions, treeOn } from './store-list.ts'
-import { begunIn, copyPieces } from './store-pieces.ts'
+import { bytesAlreadyOnPeers, copyPieces } from './store-pieces.ts'
 import { type Changed, dropTooMany, type Group, streamsOf, timesLeaving } from './store-stream.ts'
 
 /** What one pass over the peers moved. */
@@ -42,7 +42,7 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
   const listed = { ...options.listed, ...(await listStores(context, toList, options)) }
   const ofSource = listed[source.spec.name]
   const isSettled = ofSource === undefined ? () => true : settledIn(ofSource)
-  const manifests = await compared(context, options, listed, isSettled)
+  const manifests = await readDigestsToCompare(context, options, listed, isSettled)
   const here = manifests[source.spec.name] ?? new Map()
   const { groups, tooMany } = wanted(context, here, manifests)
   await dropTooMany(context, options, tooMany)
@@ -55,7 +55,7 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
   const progress = new PassProgress(
     context,
     what,
-    streams.map((stream) => stream.bytes - begunIn(stream, here, known)),
+    streams.map((stream) => stream.bytes - bytesAlreadyOnPeers(stream, here, known)),
   )
   const leaving = streams.reduce((sum, stream) => sum + timesLeaving(stream), 0)
   const moved = await Promise.all(

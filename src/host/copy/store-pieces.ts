@@ -1,8 +1,8 @@
 import type { Manifest } from '../listing/manifest.ts'
 import { largeFileBytes } from '../transfer/read-parts.ts'
-import { begunOf, copyLargeFile, waysTo } from './large-file.ts'
+import { copyLargeFile, resumeOffset, waysTo } from './large-file.ts'
 import { readBehind } from './read-behind.ts'
-import { bytesOf, digestsOf, slicesOf } from './store-digests.ts'
+import { bytesOf, readAndNoteDigests, slicesOf } from './store-digests.ts'
 import type { CopyContext } from './store-list.ts'
 import { type CopyOptions, copyFiles, type Lost, type Stream } from './store-stream.ts'
 
@@ -31,63 +31,67 @@ export async function copyPieces(
   context: CopyContext,
   options: CopyOptions,
   stream: Stream,
-  known: StoreListings,
+  listings: StoreListings,
 ): Promise<PiecesMoved> {
-  const here = known.manifests[context.source.spec.name] ?? new Map()
+  const sourceManifest = listings.manifests[context.source.spec.name] ?? new Map()
   const lost: Lost[] = []
-  let [to, bytes, passed] = [stream.to, 0, 0]
-  let reading: Promise<unknown> = Promise.resolve()
-  for (const paths of piecesOf(stream.paths, here, known.isSettled)) {
+  let [to, bytes, bytesDone] = [stream.to, 0, 0]
+  let readingLastPiece: Promise<unknown> = Promise.resolve()
+  for (const paths of splitIntoPieces(stream.paths, sourceManifest, listings.isSettled)) {
     if (to.length === 0) break
-    const piece = { ...stream, paths, to, ways: waysTo(stream, to), bytes: bytesOf(paths, here) }
-    const before = passed
-    const own = { ...options, onBytes: (now: number) => options.onBytes(before + now) }
+    const piece = { ...stream, paths, to, ways: waysTo(stream, to), bytes: bytesOf(paths, sourceManifest) }
+    const bytesBeforePiece = bytesDone
+    const pieceOptions = { ...options, onBytes: (now: number) => options.onBytes(bytesBeforePiece + now) }
     const [path = ''] = paths
-    const entry = here.get(path)
-    const isLarge = entry !== undefined && !context.dryRun && isLargeFile(path, here, known.isSettled)
+    const entry = sourceManifest.get(path)
+    const isLarge =
+      entry !== undefined && !context.dryRun && isLargeFile(path, sourceManifest, listings.isSettled)
     const [moved] = await Promise.all([
       isLarge
-        ? copyLargeFile(context, own, piece, { path, entry, there: known.manifests })
-        : copyFiles(context, own, piece),
-      reading,
+        ? copyLargeFile(context, pieceOptions, piece, { path, entry, there: listings.manifests })
+        : copyFiles(context, pieceOptions, piece),
+      readingLastPiece,
     ])
-    passed += piece.bytes - begunIn(piece, here, known)
+    bytesDone += piece.bytes - bytesAlreadyOnPeers(piece, sourceManifest, listings)
     bytes += moved.bytes
     lost.push(...moved.lost)
     to = to.filter(({ peer }) => !moved.lost.some((one) => one.peer === peer))
     // The window reads the source's files that are not finished yet, so a plan names them, too.
-    const settled = context.dryRun ? paths : paths.filter(known.isSettled)
-    reading = readBehind(context, options, { ...piece, to }, (host) =>
-      digestsOf(context, host, options, { manifest: here, paths: host === context.source ? settled : paths }),
+    const settled = context.dryRun ? paths : paths.filter(listings.isSettled)
+    readingLastPiece = readBehind(context, options, { ...piece, to }, (host) =>
+      readAndNoteDigests(context, host, options, {
+        manifest: sourceManifest,
+        paths: host === context.source ? settled : paths,
+      }),
     )
   }
   const copiedAtMs = context.now()
-  await reading
+  await readingLastPiece
   return { bytes, lost, copiedAtMs }
 }
 
 /** How much of a stream's large files all its peers already have, bytes: that is not sent again. */
-export const begunIn = (
+export const bytesAlreadyOnPeers = (
   { paths, to }: Stream,
-  here: Manifest,
+  sourceManifest: Manifest,
   { manifests, isSettled }: StoreListings,
 ): number =>
   paths.reduce((sum, path) => {
-    const entry = here.get(path)
-    if (entry === undefined || !isLargeFile(path, here, isSettled)) return sum
-    return sum + Math.min(begunOf(path, entry, to, manifests), entry.dataBytes)
+    const entry = sourceManifest.get(path)
+    if (entry === undefined || !isLargeFile(path, sourceManifest, isSettled)) return sum
+    return sum + Math.min(resumeOffset(path, entry, to, manifests), entry.dataBytes)
   }, 0)
 
-const isLargeFile = (path: string, here: Manifest, isSettled: StoreListings['isSettled']) =>
-  (here.get(path)?.dataBytes ?? 0) >= largeFileBytes && isSettled(path)
+const isLargeFile = (path: string, sourceManifest: Manifest, isSettled: StoreListings['isSettled']) =>
+  (sourceManifest.get(path)?.dataBytes ?? 0) >= largeFileBytes && isSettled(path)
 
 /** Each large file is a piece of its own; the others share pieces. */
-function piecesOf(
+function splitIntoPieces(
   paths: readonly string[],
-  here: Manifest,
+  sourceManifest: Manifest,
   isSettled: StoreListings['isSettled'],
 ): string[][] {
-  const isLarge = (path: string) => isLargeFile(path, here, isSettled)
+  const isLarge = (path: string) => isLargeFile(path, sourceManifest, isSettled)
   const small = paths.filter((path) => !isLarge(path))
-  return [...slicesOf(small, here, pieceBytes), ...paths.filter(isLarge).map((path) => [path])]
+  return [...slicesOf(small, sourceManifest, pieceBytes), ...paths.filter(isLarge).map((path) => [path])]
 }

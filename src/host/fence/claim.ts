@@ -53,7 +53,7 @@ export async function claimSource(context: CommonContext, source: Host): Promise
 }
 
 /** False when another run works on the source, so this one has cleaned the hosts before. A lost source has no claim. */
-export async function mayClean(context: NodesContext): Promise<boolean> {
+export async function claimForCleaning(context: NodesContext): Promise<boolean> {
   for (const source of sourceIfThere(context))
     if ((await runCommand(context, source, claim(source.spec, context.run, whoDrives()))).exitCode !== 0)
       return false

@@ -61,22 +61,22 @@ const secretsOf = (name: string) => `/etc/${name}`
  * after it has undone its other changes.
  */
 export async function attach(
-  wishes: AttachOptions,
+  options: AttachOptions,
   consent: (shown: Attachment) => Promise<boolean>,
   consentToPause: (shown: HomeSaving) => Promise<void>,
   ask?: PassphraseOf,
 ): Promise<Attachment | null> {
-  const at = await openNamed(wishes.host.split('=')[0] ?? wishes.host, wishes.host, wishes, ask)
+  const at = await openNamed(options.host.split('=')[0] ?? options.host, options.host, options, ask)
   try {
-    const prepared = await prepare(at, wishes.name).catch(async (thrown: unknown) => {
+    const prepared = await prepare(at, options.name).catch(async (thrown: unknown) => {
       if (!(thrown instanceof InNoVolume)) throw thrown
-      await saveHome(at, thrown, consentToPause, (saved) => foresee(at, wishes.name, saved))
-      return prepare(at, wishes.name)
+      await saveHome(at, thrown, consentToPause, (saved) => foresee(at, options.name, saved))
+      return prepare(at, options.name)
     })
     if (!(await consent(prepared.shown))) return null
     await heard(at, seeFree(prepared.holding))
     try {
-      await doAttach(at, wishes.name, prepared)
+      await doAttach(at, options.name, prepared)
     } catch (thrown) {
       await heard(at, letGo(prepared.holding, prepared.secrets))
       throw thrown
@@ -273,12 +273,12 @@ async function seeAnswer(at: NamedHost, { rpc }: Attachment): Promise<void> {
  * Returns the container to Docker without a stop. Throws EvhaError 'blocked' while a run or a cluster needs the unit.
  */
 export async function detach(
-  wishes: AttachOptions,
+  options: AttachOptions,
   ask?: PassphraseOf,
 ): Promise<Pick<Attachment, 'host' | 'unit' | 'container'>> {
-  const at = await openNamed(wishes.host.split('=')[0] ?? wishes.host, wishes.host, wishes, ask)
+  const at = await openNamed(options.host.split('=')[0] ?? options.host, options.host, options, ask)
   try {
-    const found = await readAttached(at, wishes.host, directoryOf(wishes.name))
+    const found = await readAttached(at, options.host, directoryOf(options.name))
     await refuseInUse(at, found)
     await heard(at, letGo(found, found.secrets))
     return { host: at.name, unit: found.unit, container: found.container }

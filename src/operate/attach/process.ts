@@ -44,14 +44,14 @@ interface Prepared {
 
 /** Returns the unit; null without the approval of `consent`. Throws EvhaError after it has undone its changes. */
 export async function attachProcess(
-  wishes: AttachOptions,
+  options: AttachOptions,
   process: HostProcess,
   consent: (shown: ProcessAttachment) => Promise<boolean>,
   ask?: PassphraseOf,
 ): Promise<string | null> {
-  const at = await openNamed(wishes.host.split('=')[0] ?? wishes.host, wishes.host, wishes, ask)
+  const at = await openNamed(options.host.split('=')[0] ?? options.host, options.host, options, ask)
   try {
-    const { shown, files, reloadUser } = await attachmentOf(at, process, wishes.name)
+    const { shown, files, reloadUser } = await attachmentOf(at, process, options.name)
     if (!(await consent(shown))) return null
     try {
       await heard(

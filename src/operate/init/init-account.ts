@@ -5,7 +5,7 @@ import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { RunbookDraft } from '../../runbook/write.ts'
-import { intakesAmong, placeOf, someOf, talkersInWords } from '../../traffic/talkers/talkers.ts'
+import { intakesAmong, portInWords, someOf, talkersInWords } from '../../traffic/talkers/talkers.ts'
 import type { FoundPeer, InitFindings } from './init-draft.ts'
 
 /** A fact for the new runbook: label, value, and its source. */
@@ -74,7 +74,7 @@ function talkerRows(
   const sockets = 'the sockets of its process'
   const seen = (all: readonly string[], none: string) =>
     ports === null ? 'could not be read' : all.join('; ') || none
-  const places = intakesAmong(ports ?? []).map((one) => placeOf(one, members[0] ?? ''))
+  const places = intakesAmong(ports ?? []).map((one) => portInWords(one, members[0] ?? ''))
   return [
     ['application', seen(places, 'no port of its own'), sockets],
     ['connected now', seen(talkersInWords(ports ?? [], members), 'nobody'), sockets],
@@ -92,10 +92,13 @@ function talkerRows(
 }
 
 /** Assumptions without evidence, as sentences. */
-export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, draft: RunbookDraft): string[] {
+export function assumptions(
+  { options, found, peers, rttMaxMs }: InitFindings,
+  draft: RunbookDraft,
+): string[] {
   const noPass = peers.filter(({ passphraseThere }) => found.passphraseFile !== '' && !passphraseThere)
   return [
-    ...(wishes.raftPort === undefined
+    ...(options.raftPort === undefined
       ? [`port ${draft.raftPort} is free for Raft on every host, and open between them`]
       : []),
     `the new nodes have the layout of the sequencer: binary ${draft.binary}, home ${draft.home}, unit ${draft.unit}${draft.user === '' ? '' : `, user ${draft.user}`}`,

@@ -100,14 +100,14 @@ export function refuseMissing(members: FoundMembers): void {
 
 /** Throws EvhaError when one runbook cannot describe these members. */
 export function clusterDraft(
-  wishes: InitOptions,
+  options: InitOptions,
   members: FoundMembers,
   rttMaxMs: number | null,
 ): RunbookDraft {
   const [first] = members
   const nodes = members.map((one) => memberNode(one, first))
   return {
-    ...draftAround({ wishes, source: first.at, found: first.found, rttMaxMs }, nodes, true),
+    ...draftAround({ options, source: first.at, found: first.found, rttMaxMs }, nodes, true),
     raftPort: first.raftPort,
     cluster: { raftDir: commonRaftDir(members) },
   }

@@ -24,9 +24,9 @@ export interface FoundPeer {
   readonly dataThere: boolean
 }
 
-/** The operator's wishes and what evha saw on the hosts. */
+/** The operator's options and what evha saw on the hosts. */
 export interface InitFindings {
-  readonly wishes: InitOptions
+  readonly options: InitOptions
   readonly source: NamedHost
   readonly found: FoundSource
   readonly peers: readonly FoundPeer[]
@@ -55,8 +55,8 @@ export function draftAround(
   nodes: readonly DraftNode[],
   hasUsualRpc: boolean,
 ): RunbookDraft {
-  const { wishes, found, source } = seen
-  const db = wishes.db ?? found.db
+  const { options, found, source } = seen
+  const db = options.db ?? found.db
   if (db === null)
     throw usage(
       `${source.name}: evha cannot tell which database holds the store: ${found.node.databases.join(', ') || 'no database'} below ${homeFiles(found.home).data}`,
@@ -76,7 +76,7 @@ export function draftAround(
     rpc: hasUsualRpc ? hostPort(rpc.host, rpc.port) : null,
     ...(isWildcard(rpcListen) ? { rpcWildcard: rpcListen } : {}),
     nodes,
-    raftPort: wishes.raftPort ?? defaults.raft.port,
+    raftPort: options.raftPort ?? defaults.raft.port,
     p2pPort,
     peers: sortPeers(found.p2pPeers, found.ports ?? [], members),
     traffic:
@@ -88,7 +88,7 @@ export function draftAround(
     notes: {
       chain: `genesis.json in ${homeFiles(found.home).configDir}${found.head === null ? '' : `; the chain was at height ${found.head}`}`,
       node: `${found.unit.fragmentPath} (${found.unit.active})${found.unit.dropIns.length === 0 ? '' : `, with ${found.unit.dropIns.length === 1 ? 'a drop-in' : 'drop-ins'}`}`,
-      db: wishes.db === undefined ? `the only database below ${homeFiles(found.home).data}` : 'you named it',
+      db: options.db === undefined ? `the only database below ${homeFiles(found.home).data}` : 'you named it',
       data: `${homeFiles(found.home).data}: ${found.node.dataSize}`,
       blockTime: `${found.config.blockTimeMs} ms a block${found.config.lazyMode ? ', lazily' : ''}`,
     },

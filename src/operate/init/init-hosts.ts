@@ -56,7 +56,7 @@ export function parseTarget(typed: string, keys: Keys): { written: SshLogin; add
 }
 
 /** How evha logs in to a host, and how the other nodes reach it. */
-export async function placeOf(name: string, typed: string, keys: Keys, ask?: PassphraseOf) {
+export async function resolveHost(name: string, typed: string, keys: Keys, ask?: PassphraseOf) {
   const { written, address } = parseTarget(typed, keys)
   const route = await sshRoute(written, { name, ...(ask === undefined ? {} : { passphraseOf: ask }) })
   return {
@@ -73,7 +73,7 @@ export async function openNamed(
   keys: Keys,
   ask: PassphraseOf | undefined,
 ): Promise<NamedHost> {
-  const { written, route, address } = await placeOf(name, typed, keys, ask)
+  const { written, route, address } = await resolveHost(name, typed, keys, ask)
   const at = { name, typed, written, remote: retrying(audited(openSsh(route), () => undefined)), address }
   if (address === null || memberAddress.safeParse(address.ip).success) return at
   try {

@@ -6,7 +6,7 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { installedIn } from '../../run/installed.ts'
 import { runbookFromText } from '../../runbook/load.ts'
 import { nodePlace, yaml } from '../../runbook/write.ts'
-import { type Keys, logInToAll, openNamed, placeOf, withOwnAddress } from './init-hosts.ts'
+import { type Keys, logInToAll, openNamed, resolveHost, withOwnAddress } from './init-hosts.ts'
 
 /** What a runbook for a new chain needs. */
 export interface NewChainRequest {
@@ -44,9 +44,9 @@ export async function withOwnAddresses(
  * Fills runbooks/new-cluster.yaml with the operator's chain and hosts, without asking any host. Throws EvhaError
  * 'usage'.
  */
-export async function newChainRunbook(wishes: NewChainRequest, file: string): Promise<string> {
-  const { chain, da, hosts, binary, keys } = wishes
-  const places = await Promise.all(hosts.map((typed, i) => placeOf(`node-${i + 1}`, typed, keys)))
+export async function newChainRunbook(options: NewChainRequest, file: string): Promise<string> {
+  const { chain, da, hosts, binary, keys } = options
+  const places = await Promise.all(hosts.map((typed, i) => resolveHost(`node-${i + 1}`, typed, keys)))
   const nodes = places.map(({ written, address }, i) => {
     if (address === null)
       throw usage(
@@ -55,7 +55,7 @@ export async function newChainRunbook(wishes: NewChainRequest, file: string): Pr
       )
     return nodePlace({ name: `node-${i + 1}`, ssh: written, address: address.ip })
   })
-  const db = wishes.db ?? (basename(binary) === 'evm' ? evmDatabase : basename(binary))
+  const db = options.db ?? (basename(binary) === 'evm' ? evmDatabase : basename(binary))
   const text = filled(readFileSync(join(installedIn, 'runbooks', 'new-cluster.yaml'), 'utf8'), [
     [/^# Copy this file, put your own hosts in, then:$/m, '# Written by `evha init --new`. Read it, then:'],
     [/my-chain\.yaml/g, file],

@@ -10,7 +10,7 @@ import { heard, type Keys, logInToAll, type NamedHost, parseTarget } from './ini
 /** Answers with a host's login, `nodes` or `none`. `missing` says why the cluster must have a proxy that evha has not found. */
 export type AskProxy = (port: number, missing?: string) => Promise<string>
 
-export interface RouteWishes {
+export interface RouteOptions {
   readonly keys: Keys
   readonly ask: AskProxy
   open(name: string, typed: string): Promise<NamedHost>
@@ -26,7 +26,7 @@ const nodesNamedBy = (proxy: string, nodes: readonly NamedHost[]) =>
 export async function newRoute(
   port: number | null,
   nodes: readonly NamedHost[],
-  { ask, open }: RouteWishes,
+  { ask, open }: RouteOptions,
 ): Promise<DraftRoute | undefined> {
   const proxy = port === null ? 'none' : await ask(port)
   if (port === null || proxy === 'none') return undefined
@@ -43,7 +43,7 @@ export async function clusterRoute(
   members: FoundMembers,
   port: number | null,
   given: string | undefined,
-  wishes: RouteWishes,
+  options: RouteOptions,
 ): Promise<{ readonly route: DraftRoute | undefined; readonly warnings: readonly string[] }> {
   const [{ at: source, found }] = members
   const { chain } = found
@@ -59,7 +59,7 @@ export async function clusterRoute(
       (one) => one.ssh !== undefined && parseTarget(one.ssh, {}).written.host === host,
     )
     if (isKnown) return true
-    const there = await proxyOn(await wishes.open(`proxy-${proxies.length + 1}`, ssh), chain, forwarded)
+    const there = await proxyOn(await options.open(`proxy-${proxies.length + 1}`, ssh), chain, forwarded)
     if (there !== undefined) proxies.push({ ...there, ssh })
     return there !== undefined
   }
@@ -75,7 +75,7 @@ export async function clusterRoute(
   const noLogin = `evha cannot log in to ${unseen.join(', ')}, which the members admit as a proxy`
   const missing = `the members have forwarders for a proxy on another host${unseen.length === 0 ? '' : `; ${noLogin}`}`
   const asks = proxies.length === 0 && (isMissing || port !== null)
-  const answer = given ?? (asks ? await wishes.ask(port ?? 0, isMissing ? missing : undefined) : 'none')
+  const answer = given ?? (asks ? await options.ask(port ?? 0, isMissing ? missing : undefined) : 'none')
   const isElsewhere = answer !== 'none' && nodesNamedBy(answer, nodes).length === 0
   const isThere = isElsewhere && (await inspect(answer))
   if (isElsewhere && !isThere && (isMissing || proxies.length > 0))
@@ -85,13 +85,13 @@ export async function clusterRoute(
     )
   const [first] = proxies
   if (first === undefined) {
-    const route = await newRoute(port, nodes, { ...wishes, ask: () => Promise.resolve(answer) })
+    const route = await newRoute(port, nodes, { ...options, ask: () => Promise.resolve(answer) })
     return { route, warnings: isMissing ? [`${missing}. The runbook lacks that proxy`] : [] }
   }
   const listed = proxies.map(({ name, ssh, paths }) =>
     ssh === undefined
       ? { name }
-      : { name, ssh: parseTarget(ssh, wishes.keys).written, ...(paths && { paths }) },
+      : { name, ssh: parseTarget(ssh, options.keys).written, ...(paths && { paths }) },
   )
   return {
     route: { port: first.port, listen: first.listen, proxies: listed },

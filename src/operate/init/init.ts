@@ -37,7 +37,7 @@ import {
   pathsOn,
   withOwnAddress,
 } from './init-hosts.ts'
-import { type AskProxy, clusterRoute, newRoute, type RouteWishes } from './init-route.ts'
+import { type AskProxy, clusterRoute, newRoute, type RouteOptions } from './init-route.ts'
 import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
 export interface InitResult {
@@ -57,34 +57,34 @@ export interface InitResult {
 
 /** Inspects the live sequencer and its future peers, or the members of a cluster; changes nothing anywhere. Throws EvhaError with one sentence. */
 export async function initRunbook(
-  wishes: InitOptions,
+  options: InitOptions,
   choose: ChooseUnit,
   ask?: PassphraseOf,
   askProxy: AskProxy = () => Promise.resolve('none'),
   askDa: AskDa = () => Promise.resolve({}),
 ): Promise<InitResult> {
-  refuseCount(wishes.peers.length)
+  refuseCount(options.peers.length)
   const keys: Keys = {
-    ...(wishes.identityFile === undefined ? {} : { identityFile: wishes.identityFile }),
-    ...(wishes.knownHostsFile === undefined ? {} : { knownHostsFile: wishes.knownHostsFile }),
+    ...(options.identityFile === undefined ? {} : { identityFile: options.identityFile }),
+    ...(options.knownHostsFile === undefined ? {} : { knownHostsFile: options.knownHostsFile }),
   }
   // Parses all of them before evha connects to any.
-  for (const typed of [wishes.source, ...wishes.peers]) parseTarget(typed, keys)
+  for (const typed of [options.source, ...options.peers]) parseTarget(typed, keys)
   const named = await Promise.all(
-    [wishes.source, ...wishes.peers].map((typed, i) => openNamed(`node-${i + 1}`, typed, keys, ask)),
+    [options.source, ...options.peers].map((typed, i) => openNamed(`node-${i + 1}`, typed, keys, ask)),
   )
   const [source, ...peers] = named
   if (source === undefined) throw new Error('there is a source')
-  const routing: RouteWishes = {
+  const routing: RouteOptions = {
     keys,
-    ask: async (port, missing) => wishes.proxy ?? askProxy(port, missing),
+    ask: async (port, missing) => options.proxy ?? askProxy(port, missing),
     open: (name, typed) => openNamed(name, typed, keys, ask),
   }
   try {
     await logInToAll(named)
-    const found = await inspectSource(source, wishes.unit, choose)
+    const found = await inspectSource(source, options.unit, choose)
     if (found.config.raft.enable)
-      return await ofCluster(wishes, await inspectMembers(source, found, peers, choose), routing)
+      return await ofCluster(options, await inspectMembers(source, found, peers, choose), routing)
     const placed = await Promise.all(named.map(withOwnAddress))
     const seen = await Promise.all(placed.slice(1).map((peer) => inspectPeer(peer, found)))
     refuseSameHost([{ at: source, host: found.host }, ...seen])
@@ -92,10 +92,10 @@ export async function initRunbook(
       name: host.name,
       remote: host.remote,
       address: addressOf(host).ip,
-      raftPort: wishes.raftPort ?? defaults.raft.port,
+      raftPort: options.raftPort ?? defaults.raft.port,
     }))
     const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
-    const findings = { wishes, source: placed[0] ?? source, found, peers: seen, rttMaxMs }
+    const findings = { options, source: placed[0] ?? source, found, peers: seen, rttMaxMs }
     const { draft, warnings } = await withOwnDa(findings, draftOf(findings), askDa)
     return written(findings, withRoute(draft, await newRoute(portIn(draft), named, routing)), warnings)
   } finally {
@@ -160,9 +160,9 @@ function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: I
 }
 
 async function ofCluster(
-  wishes: InitOptions,
+  options: InitOptions,
   members: FoundMembers,
-  routing: RouteWishes,
+  routing: RouteOptions,
 ): Promise<InitResult> {
   refuseSameHost(members.map(({ at, found }) => ({ at: { ...at, name: at.typed }, host: found.host })))
   refuseMissing(members)
@@ -173,8 +173,8 @@ async function ofCluster(
     raftPort,
   }))
   const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
-  const bare = clusterDraft(wishes, members, rttMaxMs)
-  const { route, warnings } = await clusterRoute(members, portIn(bare), wishes.proxy, routing)
+  const bare = clusterDraft(options, members, rttMaxMs)
+  const { route, warnings } = await clusterRoute(members, portIn(bare), options.proxy, routing)
   const draft = withRoute(bare, route)
   const [{ at: source, found }] = members
   return {
@@ -182,7 +182,7 @@ async function ofCluster(
     isCluster: true,
     text: checkedText(draft),
     found: [
-      ...foundRows({ wishes, source, found, rttMaxMs }, draft),
+      ...foundRows({ options, source, found, rttMaxMs }, draft),
       ...members.map(
         ({ at, found: { config, unit }, raftDir }): FoundRow => [
           'member',

@@ -10,7 +10,7 @@ import { migration } from '../../run/procedures/migrate.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
 import type { Host } from '../../step/step.ts'
-import { installPrograms, programsOf } from '../../steps/migrate/rehearse/like-production.ts'
+import { installPrograms, pinProductionPrograms } from '../../steps/migrate/rehearse/like-production.ts'
 import {
   claimStage,
   inspectStage,
@@ -44,21 +44,21 @@ export const cleanCommand = (runbook: string, on: readonly string[]) =>
   quoteAll(['evha', 'rehearse', runbook, ...on.flatMap((host) => ['--on', host]), '--clean'])
 
 /** Gives `work` a stage on the named hosts that is derived from production. Refusals come before any change there. */
-export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<T>): Promise<T> {
-  const { production, on, tell } = wishes
+export function withStageOn<T>(options: OnHosts, work: (stage: Stage) => Promise<T>): Promise<T> {
+  const { production, on, tell } = options
   refuseOtherKind(migration, production)
   refuseStaging(production)
   if (on.length > production.nodes.length)
     throw usage(`${on.length} hosts are given for ${production.nodes.length} nodes`, 'name fewer hosts')
-  return withNamed(wishes, async (hosts) => {
-    const used = await openHosts(withOtherHosts(production), () => undefined, wishes.ask)
+  return withNamed(options, async (hosts) => {
+    const used = await openHosts(withOtherHosts(production), () => undefined, options.ask)
     try {
       await refuseProduction(production, used, hosts)
     } finally {
       await closeHosts(used)
     }
-    const programs = await withoutRun(production, wishes, programsOf)
-    const places = await Promise.all(hosts.map((host) => placeOn(host, wishes, programs.images.length > 0)))
+    const programs = await withoutRun(production, options, pinProductionPrograms)
+    const places = await Promise.all(hosts.map((host) => placeOn(host, options, programs.images.length > 0)))
     const undo: (() => Promise<unknown>)[] = []
     const [first] = hosts as [NamedHost]
     const hasHaproxy = production.traffic.route !== null && (await bringHaproxy(first, tell))
@@ -71,17 +71,17 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
         hasHaproxy,
       })
       const runbook = runbookFromText(derived.text, 'the staging runbook')
-      const da = await wishes.startDa()
+      const da = await options.startDa()
       undo.push(() => da.close())
       for (const host of hosts) {
         await heard(host, claimStage(programs.images, runbook.source.user ?? ''))
-        if (!wishes.keep) undo.push(() => heard(host, removeStage()))
+        if (!options.keep) undo.push(() => heard(host, removeStage()))
         undo.push(await servePort(host.remote, da.port, { ...derived.da, dir: `${stageRoot}/da` }, tell))
       }
       const wallets = programs.hasGenesisFile ? await newWallets() : null
       tell(`copying the node from ${production.source.name}`)
-      await withoutRun(production, wishes, ({ source }) =>
-        withoutRun(runbook, wishes, (stage) =>
+      await withoutRun(production, options, ({ source }) =>
+        withoutRun(runbook, options, (stage) =>
           installPrograms(
             { ...stage, tell },
             source,
@@ -95,14 +95,14 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
       if (programs.client !== null && wallets === null)
         leftOut.push('transfers (the client has no genesis file)')
       const port = wallets === null ? derived.sendsTo : derived.walletsSendTo
-      const path = await installChain({ ...wishes, runbook, like })
+      const path = await installChain({ ...options, runbook, like })
       if (port === null) return { path, leftOut }
-      if (runbook.traffic.route !== null) await withoutRun(runbook, wishes, keepRoute)
+      if (runbook.traffic.route !== null) await withoutRun(runbook, options, keepRoute)
       const usersAt = wallets?.usersAt ?? testUsers
       return { path, leftOut, users: usersAt(() => first.remote.tunnel({ host: '127.0.0.1', port })) }
     }
     const down = async () => {
-      if (!wishes.keep && undo.length > 0) tell('removing the throwaway chain')
+      if (!options.keep && undo.length > 0) tell('removing the throwaway chain')
       const failures: string[] = []
       for (const one of undo.splice(0).reverse())
         await one().catch((thrown: unknown) => failures.push(failureOf(thrown).message))
@@ -125,26 +125,26 @@ async function bringHaproxy(host: NamedHost, tell: OnHosts['tell']): Promise<boo
 }
 
 /** Removes what a killed rehearsal, or one with `--keep`, has left. */
-export const cleanOn = (wishes: Named): Promise<string[]> =>
-  withNamed(wishes, async (hosts) => {
+export const cleanOn = (options: Named): Promise<string[]> =>
+  withNamed(options, async (hosts) => {
     for (const host of hosts) await heard(host, removeStage())
     return hosts.map(({ name }) => name)
   })
 
-async function withNamed<T>(wishes: Named, work: (hosts: readonly NamedHost[]) => Promise<T>): Promise<T> {
-  const { identityFile, knownHostsFile } = wishes.production.source.ssh
+async function withNamed<T>(options: Named, work: (hosts: readonly NamedHost[]) => Promise<T>): Promise<T> {
+  const { identityFile, knownHostsFile } = options.production.source.ssh
   const opened: NamedHost[] = []
   const logIn = async (typed: string, keys: Keys) => {
-    const host = await openNamed(typed.split('=')[0] ?? typed, typed, keys, wishes.ask)
+    const host = await openNamed(typed.split('=')[0] ?? typed, typed, keys, options.ask)
     opened.push(host)
     await heard(host, bootId())
     return host
   }
   try {
     const hosts: NamedHost[] = []
-    for (const typed of wishes.on)
+    for (const typed of options.on)
       hosts.push(
-        await logIn(typed, wishes.production.source.ssh).catch((thrown: unknown) => {
+        await logIn(typed, options.production.source.ssh).catch((thrown: unknown) => {
           // The runbook's key files may be those of production alone.
           const isOfKeys = ['refused', 'hostKey'].includes(failureOf(thrown).kind)
           if (isOfKeys && (identityFile ?? knownHostsFile) !== undefined)

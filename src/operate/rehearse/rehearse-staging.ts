@@ -67,17 +67,17 @@ const firstBlocksTimeoutMs = 120_000
  * runbook, and removes them at the end. One host can have all nodes. Throws EvhaError 'usage' or 'blocked' before any
  * change when something there may belong to production.
  */
-export function stagingStage(wishes: StagingOptions): Stage {
-  const { runbook } = wishes
+export function stagingStage(options: StagingOptions): Stage {
+  const { runbook } = options
   refuseNotStaging(runbook)
   return {
     on: 'staging',
     staysAfterFailure: true,
-    up: async () => ({ path: await installChain(wishes) }),
+    up: async () => ({ path: await installChain(options) }),
     down: async () => {
-      if (wishes.keep) return
-      wishes.tell('removing the throwaway chain')
-      await withoutRun(runbook, { ask: wishes.ask }, takeAway)
+      if (options.keep) return
+      options.tell('removing the throwaway chain')
+      await withoutRun(runbook, { ask: options.ask }, takeAway)
     },
   }
 }
@@ -105,11 +105,11 @@ async function takeAway(context: StepContext): Promise<void> {
 }
 
 /** Starts the throwaway sequencer; returns the path of its runbook. */
-export async function installChain(wishes: StagingOptions): Promise<string> {
-  const { runbook, production, tell, ask } = wishes
+export async function installChain(options: StagingOptions): Promise<string> {
+  const { runbook, production, tell, ask } = options
   const known = production === null ? null : await productionOf(production, ask)
-  const place = placeOf(wishes, known)
-  return withoutRun(runbook, wishes, async (context) => {
+  const place = throwawayLayout(options, known)
+  return withoutRun(runbook, options, async (context) => {
     const { source } = context
     await refuseOccupied(context)
     const execution = hasClients(source.spec, known)
@@ -135,13 +135,13 @@ export async function installChain(wishes: StagingOptions): Promise<string> {
     })
     await runOk(context, source, overwrite('write its evnode.yaml', configPath(source.spec), text))
     const plain = singleUnit({ ...place, ...(execution === null ? {} : { execution }) }, user)
-    const like = wishes.like ?? (known && { ...known.like, listeners: {} })
+    const like = options.like ?? (known && { ...known.like, listeners: {} })
     const unit = like === null ? plain : likeProduction(plain, like, source.spec)
     const held = source.spec.runs === 'compose' ? inContainer(unit, source.spec) : unit
     await runOk(context, source, overwrite('install its unit', unitPath(source.spec), held))
-    if (wishes.ballastBytes > 0) {
-      tell(`writing ${sizeInWords(wishes.ballastBytes)} of filler data for the copy; no node reads it`)
-      await runOk(context, source, installBallast(source.spec, wishes.ballastBytes, user))
+    if (options.ballastBytes > 0) {
+      tell(`writing ${sizeInWords(options.ballastBytes)} of filler data for the copy; no node reads it`)
+      await runOk(context, source, installBallast(source.spec, options.ballastBytes, user))
     }
     // Checks the new chain once more: only a copy could give it production's key, and such a key must not sign.
     const made = readIdentity(await runOk(context, source, inspectIdentity(source.spec)))
@@ -155,7 +155,7 @@ export async function installChain(wishes: StagingOptions): Promise<string> {
       execution === null ? firstBlocks : replayedBlocks,
       known?.settings ?? plainSettings,
     )
-    return ownCopy(wishes)
+    return ownCopy(options)
   })
 }
 
@@ -193,7 +193,7 @@ function ownCopy({ runbook, stateDir }: StagingOptions): string {
   return path
 }
 
-function placeOf({ runbook, production }: StagingOptions, known: Production | null) {
+function throwawayLayout({ runbook, production }: StagingOptions, known: Production | null) {
   const { source } = runbook
   const daAddress = runbook.da.address ?? known?.daAddress
   if (daAddress === undefined)

@@ -91,15 +91,15 @@ export async function resumeRun(
   return withHosts(compared, options, 'onwards', async (opened) => {
     // The hosts' journal may be further than this workstation's.
     const stands = viewOf(snapshotOf({ records: opened.run.journal.records, runbook: opened.run.runbook }))
-    const wishes = isBeforeDowntime(stands) ? { ...options, ...budget } : options
-    const run = withBudget(opened.run, wishes)
+    const allowed = isBeforeDowntime(stands) ? { ...options, ...budget } : options
+    const run = withBudget(opened.run, allowed)
     const driven = { ...opened, run }
     refuseOtherChain(run.runbook, options)
     const held = heldToRehearsal(steps ?? run.procedure.steps, rehearsedIn(run.journal.records))
     const mustStop = refusal !== undefined && mayStopForEdit(run)
     const isRefused = (): boolean => mustStop && isBeforeDowntime(engine.state.view)
     const stopSoon = () => options.stopSoon() || isRefused()
-    const engine = await reopened(driven, held, { ...wishes, stopSoon }, 'onwards')
+    const engine = await reopened(driven, held, { ...allowed, stopSoon }, 'onwards')
     if (engine.state.view.final) return endOfFinished(run, engine.state.view, options)
     // An open window would end in a cluster that the operator no longer wants.
     if (

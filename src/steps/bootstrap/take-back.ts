@@ -1,6 +1,6 @@
 import { refuseStarted, restoreHost } from '../../cluster/member/restore-host.ts'
 import { removeTrials } from '../../cluster/member/trial/smoke.ts'
-import { mayClean, readClaim } from '../../host/fence/claim.ts'
+import { claimForCleaning, readClaim } from '../../host/fence/claim.ts'
 import { remove } from '../../host/files/files.ts'
 import { ownDir } from '../../host/files/made.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -16,7 +16,7 @@ export const takeBack: Step<'takeBack', BootstrapFacts> = {
     `on ${nodes.length} nodes: remove key, genesis, config, unit, directories, binary and user that evha created, and restore the files that were there before`,
   ],
   apply: async (context) => {
-    if (!(await mayClean(context))) return undefined
+    if (!(await claimForCleaning(context))) return undefined
     await refuseStarted(context, context.nodes)
     // A host without notes was not touched, whatever lies there now.
     const noted = await onEach(context.nodes, (host) => fileExists(context, host, ownDir(host.spec)))

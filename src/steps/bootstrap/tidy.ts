@@ -11,7 +11,7 @@ import { permitDropInPath, signerPath, unitPath } from '../../host/systemd/unit-
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, notYet, type Step } from '../../step/step.ts'
-import { routeAtEnd } from '../../traffic/keep-route.ts'
+import { installRouteAtEnd } from '../../traffic/keep-route.ts'
 import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -36,7 +36,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
         remove('remove the files that only an abort needs', [ownDir(host.spec), beforeDir(host.spec)]),
       )
     })
-    const route = await routeAtEnd(context)
+    const route = await installRouteAtEnd(context)
     await endClaim(context)
     return route
   },

@@ -9,7 +9,7 @@ import { onEach, stuck } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step/step.ts'
 import { compare } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
-import { fetched, openStore, startAsFullNode } from './full-node.ts'
+import { openStore, startAsFullNode, waitUntilFetched } from './full-node.ts'
 import { hold } from './hold.ts'
 import { livePeers } from './lost.ts'
 import { dropCopy, recompute } from './recompute.ts'
@@ -101,7 +101,9 @@ async function follow(context: RecoverContext, host: Host, peers: readonly strin
     hasPeers: peers.length > 0,
     says: `${name} has`,
   }
-  const refusal = (await startAsFullNode(context, host, peers)) ? await fetched(context, host, wanted) : null
+  const refusal = (await startAsFullNode(context, host, peers))
+    ? await waitUntilFetched(context, host, wanted)
+    : null
   if (refusal === null || !tooFarBack.test(refusal.why)) return
   await close(context, host)
   // The single sequencer would fail in the same way, after the point of no return.

@@ -96,7 +96,11 @@ export interface Wanted {
 }
 
 /** Returns when head and DA-included height no longer rise: null, or the error of a node that can take no more blocks. */
-export async function fetched(context: RecoverContext, host: Host, wanted: Wanted): Promise<WhyNot | null> {
+export async function waitUntilFetched(
+  context: RecoverContext,
+  host: Host,
+  wanted: Wanted,
+): Promise<WhyNot | null> {
   let [head, included, risenMs, refusal] = [0, 0, context.now(), '']
   await until(context, { timeoutMs: fetchMaxMs, everyMs: 200 }, async () => {
     const now = (await heightOf(context, host)) ?? 0

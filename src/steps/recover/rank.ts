@@ -2,7 +2,7 @@ import { changes, script } from '../../base/command.ts'
 import { hourMs } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { askStore } from '../../chain/offline-height.ts'
-import { hasFallback, readyToGoAlone } from '../../check/preflight/starts/last-check.ts'
+import { hasFallback, prepareToGoAlone } from '../../check/preflight/starts/last-check.ts'
 import { dropBest, readWhole, stageBestStore, stageLocalStore } from '../../cluster/single/best-store.ts'
 import { type NodeAnswers, readStopped, storeUnread } from '../../cluster/single/ranking.ts'
 import { fullNodeOf } from '../../evm/warm-up/place.ts'
@@ -167,7 +167,7 @@ export const copyBest: Step<'copyBest', RecoverFacts> = {
     else if (from !== best) await stageLocalStore(context, source, from.spec.home, noteOf(ranking))
     // A single sequencer that produces is left alone.
     if (context.dryRun || !(await isUnitUp(context, source)))
-      await readyToGoAlone(
+      await prepareToGoAlone(
         context,
         source,
         ranking,

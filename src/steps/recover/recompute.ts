@@ -31,7 +31,7 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runExact, runOk, stuck, succeeds } from '../../step/run-command.ts'
 import { fact, type Host } from '../../step/step.ts'
 import type { RecoverFacts } from './facts.ts'
-import { fetched, neverOnDa, openStore, servingAt } from './full-node.ts'
+import { neverOnDa, openStore, servingAt, waitUntilFetched } from './full-node.ts'
 import type { RecoverContext } from './survey.ts'
 import { withWarmUp } from './warm-ups.ts'
 
@@ -103,13 +103,13 @@ export async function recompute(
       if (!(await succeeds(context, host, back))) continue
     }
     await runOk(context, host, startCopy(host.spec))
-    const refusal = await fetched(context, copy, {
+    const refusal = await waitUntilFetched(context, copy, {
       height,
       onDa,
       hasPeers: peers.length > 0,
       says: `${name}: the copy has`,
     })
-    const reached = await reachedBy(context, host, refusal === null)
+    const reached = await readHeightOrStopCopy(context, host, refusal === null)
     if (refusal === null && reached < head)
       throw stuck(
         `${name}: the copy of its store gets no block above ${reached}, and the store has ${head}; the store is unchanged`,
@@ -121,7 +121,7 @@ export async function recompute(
   throw new Error('the empty copy ends the search')
 }
 
-async function reachedBy(context: RecoverContext, host: Host, mayRun: boolean): Promise<number> {
+async function readHeightOrStopCopy(context: RecoverContext, host: Host, mayRun: boolean): Promise<number> {
   const running = mayRun ? await heightOf(context, fullNodeOf(host)) : null
   if (running !== null) return running
   await stopFullNode(context, host)

@@ -21,7 +21,7 @@ import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { release } from '../../traffic/intake.ts'
-import { routeAtEnd } from '../../traffic/keep-route.ts'
+import { installRouteAtEnd } from '../../traffic/keep-route.ts'
 import { single } from '../../traffic/proxy-config.ts'
 import type { RecoverFacts } from './facts.ts'
 import { livePeers, stillRunning } from './lost.ts'
@@ -96,7 +96,7 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
     const scene = { ...context, source, nodes, runbook }
     const { target, heights } = fact(context, 'rankStores')
     await awaitFirstBlock(context, source, { above: target, timeoutMs: backTimeoutMs, restore: triedFiles })
-    const route = await routeAtEnd(scene)
+    const route = await installRouteAtEnd(scene)
     await release(scene, single)
     await fitRetiredClients(
       context,

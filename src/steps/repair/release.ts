@@ -5,7 +5,7 @@ import { meshCluster } from '../../cluster/mesh.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { runOk } from '../../step/run-command.ts'
 import { done, fact, type Step } from '../../step/step.ts'
-import { routeAtEnd } from '../../traffic/keep-route.ts'
+import { installRouteAtEnd } from '../../traffic/keep-route.ts'
 import { clientHoldPath, clientPlace } from './client-aside.ts'
 import { endCopy } from './copy-store.ts'
 import type { RepairFacts } from './facts.ts'
@@ -36,7 +36,7 @@ export const letGo: Step<'letGo', RepairFacts> = {
     if (context.facts.seeBack?.isBack !== true || context.nodes.length < context.quorum) return {}
     const running = { ...context, nodes: [...othersOf(context), member] }
     // A client that has lost its data has another identity and no peers, and a new machine has no forwarders.
-    return { ...(await meshCluster(running, fact(context, 'check'))), ...(await routeAtEnd(running)) }
+    return { ...(await meshCluster(running, fact(context, 'check'))), ...(await installRouteAtEnd(running)) }
   },
   verify: async (context, measured) =>
     done({ ...measured, leftBehind: wasTouched(context) && hasMember(context) ? await leftOn(context) : [] }),

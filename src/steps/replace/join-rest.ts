@@ -53,7 +53,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
       await onEach(late, (host) => join(context, host))
     }
     await takeLastList(context)
-    await firstLeaderReadsDa(context)
+    await letFirstLeaderReadDa(context)
     return meshCluster(context, check)
   },
   verify: async (context, measured) => {
@@ -136,7 +136,7 @@ async function takeLastList(context: ReplaceContext): Promise<void> {
 }
 
 /** All members have just started, so the first leader may lack the last submissions of the old one. */
-function firstLeaderReadsDa(context: ReplaceContext): Promise<boolean> {
+function letFirstLeaderReadDa(context: ReplaceContext): Promise<boolean> {
   const cluster = clusterWith(context)
   return letLeaderReadDa(context, {
     members: cluster.members,

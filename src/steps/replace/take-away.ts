@@ -1,10 +1,10 @@
-import { bareAgain, furtherThanJournal, refuseStarted } from '../../cluster/member/restore-host.ts'
+import { furtherThanJournal, makeBareAgain, refuseStarted } from '../../cluster/member/restore-host.ts'
 import { endTrials } from '../../cluster/member/trial/trial.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
 import { removeClient } from '../../evm/install/install.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
 import { removeDeadMan } from '../../host/dead-man/commands.ts'
-import { claimLeft, endClaim, mayClean } from '../../host/fence/claim.ts'
+import { claimForCleaning, claimLeft, endClaim } from '../../host/fence/claim.ts'
 import { restoreOwnFiles } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
 import { ownDir } from '../../host/files/made.ts'
@@ -27,7 +27,7 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
     'on each new node: remove what was installed, and restore what was there before; on the others: remove what was staged',
   ],
   apply: async (context) => {
-    if (!(await mayClean(context))) return undefined
+    if (!(await claimForCleaning(context))) return undefined
     const coming = hostsThat(context, 'comes')
     const moved = coming.filter((host) => hasMoved(context, host))
     // A member that has moved has its old permit until its drop-in is installed.
@@ -56,7 +56,7 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
       await runOk(context, host, restoreOwnFiles(host.spec))
       await runOk(context, host, reloadUnits())
     })
-    await bareAgain(context, coming)
+    await makeBareAgain(context, coming)
     const edits = await endRestoring(context, hostsThat(context, 'stays'), 'remove')
     await endClaim(context)
     return edits

@@ -8,7 +8,7 @@ import { isUnitUp } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step, soonMs } from '../../step/step.ts'
 import type { ReplaceFacts } from './facts.ts'
-import { sourceGoesOver } from './switch/decision.ts'
+import { switchSourceOver } from './switch/decision.ts'
 import { hostsThat, named, overMembers, type ReplaceContext } from './switch/sides.ts'
 import { newList, takeNext } from './switch/swap.ts'
 
@@ -22,7 +22,7 @@ export const seeNew: Step<'seeNew', ReplaceFacts> = {
   quorumAmong: ({ check }) => check?.stays ?? [],
   plan: () => ['wait until a majority of the members has a block that the new cluster made'],
   apply: async (context) => {
-    await sourceGoesOver(context)
+    await switchSourceOver(context)
     await onReachable(context, overMembers(context), async (host) => {
       const { spec } = host
       await runOk(context, host, endDeadMan(spec))

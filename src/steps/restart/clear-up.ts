@@ -4,7 +4,7 @@ import { isIn, probeMember } from '../../cluster/members.ts'
 import { endRestoring } from '../../host/start-files/start-files.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
-import { routeAtEnd } from '../../traffic/keep-route.ts'
+import { installRouteAtEnd } from '../../traffic/keep-route.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { newFiles, removeOldKey, restartWith } from './new-files.ts'
 
@@ -23,7 +23,7 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
     const leftBehind = (await Promise.all(context.nodes.map((host) => clear(context, host)))).flat()
     // A client's flags say where its forwarders lead.
     if (context.facts.layNew?.clients !== undefined)
-      for (const note of (await routeAtEnd(context)).notes ?? []) context.tell(note)
+      for (const note of (await installRouteAtEnd(context)).notes ?? []) context.tell(note)
     return { ...edits, leftBehind }
   },
   verify: (_context, measured) =>

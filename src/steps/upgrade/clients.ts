@@ -17,7 +17,7 @@ import { holdImages } from '../../host/container/image.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
-import { routeAtEnd } from '../../traffic/keep-route.ts'
+import { installRouteAtEnd } from '../../traffic/keep-route.ts'
 import { askedOf, type UpgradeContext } from './facts.ts'
 
 /** The future members with a running client. They get the same change, because `check` asks it of every client. */
@@ -55,7 +55,7 @@ export async function endClients(context: UpgradeContext, isNew: boolean) {
   const warnings = Object.values(failures).flatMap((failure) => failure?.why ?? [])
   const kept = await onEach(hosts, (host) => runOk(context, host, removeUnused(clientFiles(context, host))))
   // A client's flags say where its forwarders lead.
-  const { notes = [] } = isNew && hosts.length > 0 ? await routeAtEnd(context) : {}
+  const { notes = [] } = isNew && hosts.length > 0 ? await installRouteAtEnd(context) : {}
   return {
     notes: [...warnings, ...notes].map((why) => `WARNING: ${why}`),
     leftBehind: Object.entries(kept).flatMap(([name, paths]) =>

@@ -22,7 +22,7 @@ import {
   versionFile,
 } from './facts.ts'
 import { settleSwitch } from './switch.ts'
-import { removeSwitch, type Switch } from './switch-unit.ts'
+import { removeSwitch, type SwitchState } from './switch-unit.ts'
 import { removeTrial } from './trial.ts'
 
 type Result = Omit<UpgradeFacts['endUpgrade'], 'leftBehind'>
@@ -90,7 +90,7 @@ async function notOnDa(context: UpgradeContext, height: number): Promise<string[
 }
 
 /** Throws unless the blocks around the restart are one chain. */
-async function gapOf(context: UpgradeContext, { before, after }: Switch): Promise<{ gapMs?: number }> {
+async function gapOf(context: UpgradeContext, { before, after }: SwitchState): Promise<{ gapMs?: number }> {
   const { source } = context
   const { name, unit } = source.spec
   const { head } = fact(context, 'check')

@@ -18,7 +18,7 @@ import { askedOf, hasNewNode, type UpgradeContext, versionFile } from './facts.t
 
 const stages = ['switching', 'trying', 'returning', 'restored', 'new', 'old'] as const
 
-export interface Switch {
+export interface SwitchState {
   readonly stage: (typeof stages)[number] | 'untouched'
   /** Heights on both sides of the restart. */
   readonly before: number
@@ -41,7 +41,7 @@ export function blockWithinMs(context: UpgradeContext): number {
 }
 
 /** The state stays with the run's journal, so that a resumed run finds the result after the unit is gone. */
-function placeOf({ source: { spec }, run }: UpgradeContext) {
+function switchPaths({ source: { spec }, run }: UpgradeContext) {
   const [unit, dir] = [`evha-upgrade-${spec.unit}`, `${spec.paths.evha}/runs/${run}`]
   return {
     unit,
@@ -57,37 +57,42 @@ export const switchedFiles = (context: UpgradeContext): NewFile[] => [
   ...clientFiles(context, context.source),
 ]
 
-function programText(context: UpgradeContext): string {
+function switchProgram(context: UpgradeContext): string {
   const { spec } = context.source
   const client = restartOf(context, context.source)
   // The launcher takes the image from the member's container, and makes a missing one from the compose file.
-  const member = quoteAll([memberContainer(containerDir(spec))])
-  const remake =
+  const quotedContainer = quoteAll([memberContainer(containerDir(spec))])
+  const andRemoveContainer =
     askedOf(context).image === undefined
       ? ''
-      : ` && { docker rm --force ${member} || ! docker inspect ${member}; }`
-  const restore = (whileRunning: Pick<Restoring, 'whileRunning'>, then?: Command) =>
+      : ` && { docker rm --force ${quotedContainer} || ! docker inspect ${quotedContainer}; }`
+  const restoreCommandLine = (whileRunning: Pick<Restoring, 'whileRunning'>, then?: Command) =>
     quoteAll(
       restoreTried(context, spec, { gate: 'restart', side: 'now', which: 'edits', ...whileRunning }, then)
         .argv,
     )
-  const install = (files: 'new' | 'old') =>
-    `install_${files}() {\n${restore({ whileRunning: true }, swapFiles('', spec, switchedFiles(context), files, 'stay'))}${remake}\n}`
-  const [fit] = rewindClient(context, context.source, afterStop(context, context.source), clientBootSeconds)
-  const values = [
-    placeOf(context).state,
+  const installFunction = (files: 'new' | 'old') =>
+    `install_${files}() {\n${restoreCommandLine({ whileRunning: true }, swapFiles('', spec, switchedFiles(context), files, 'stay'))}${andRemoveContainer}\n}`
+  const [fitClient] = rewindClient(
+    context,
+    context.source,
+    afterStop(context, context.source),
+    clientBootSeconds,
+  )
+  const programArguments = [
+    switchPaths(context).state,
     spec.unit,
     spec.rpc.host,
     spec.rpc.port,
     blockWithinMs(context) / 1_000,
   ]
   return [
-    `set -- ${quoteAll(values.map(String))}`,
-    install('new'),
-    install('old'),
-    `restore_files() {\n${restore({})}\n}`,
+    `set -- ${quoteAll(programArguments.map(String))}`,
+    installFunction('new'),
+    installFunction('old'),
+    `restore_files() {\n${restoreCommandLine({})}\n}`,
     `restart_client() {\n${client === null ? ':' : quoteAll(restartClientWords(client))}\n}`,
-    `fit_client() {\n${fit === undefined ? ':' : `stop_node\n${quoteAll(fit.argv)}`}\n}`,
+    `fit_client() {\n${fitClient === undefined ? ':' : `stop_node\n${quoteAll(fitClient.argv)}`}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')
 }
@@ -95,7 +100,7 @@ function programText(context: UpgradeContext): string {
 /** The unit does nothing before `beginSwitch`. */
 export async function installSwitch(context: UpgradeContext): Promise<void> {
   const { source } = context
-  const { unit, unitFile, program, state } = placeOf(context)
+  const { unit, unitFile, program, state } = switchPaths(context)
   const unitText = [
     `# Written by evha. Restores the old version of ${source.spec.unit} if the new one makes no block.`,
     '[Unit]',
@@ -111,7 +116,7 @@ export async function installSwitch(context: UpgradeContext): Promise<void> {
     'WantedBy=multi-user.target\n',
   ].join('\n')
   await installInOrder(context, source, [
-    { path: program, text: programText(context), mode: 0o600, owner: '' },
+    { path: program, text: switchProgram(context), mode: 0o600, owner: '' },
     { path: unitFile, text: unitText, mode: 0o644, owner: '' },
   ])
   const enable = script('systemctl daemon-reload\nsystemctl enable "$1"\nsync -f "$2"', unit, unitFile)
@@ -120,7 +125,7 @@ export async function installSwitch(context: UpgradeContext): Promise<void> {
 
 /** Safe to repeat: a switch that has begun continues. */
 export function beginSwitch(context: UpgradeContext, height: number): Command {
-  const { unit, state } = placeOf(context)
+  const { unit, state } = switchPaths(context)
   return changes(
     `restart ${context.source.spec.unit} with the new version`,
     script(
@@ -132,17 +137,20 @@ export function beginSwitch(context: UpgradeContext, height: number): Command {
   )
 }
 
-export async function readSwitch(context: UpgradeContext): Promise<Switch> {
-  const read = script('if [ -e "$1" ]; then cat "$1"; else echo untouched 0 0; fi', placeOf(context).state)
+export async function readSwitchState(context: UpgradeContext): Promise<SwitchState> {
+  const read = script(
+    'if [ -e "$1" ]; then cat "$1"; else echo untouched 0 0; fi',
+    switchPaths(context).state,
+  )
   const said = await runOk(
     context,
     context.source,
     reads('read how far the switch is', read, { often: true }),
   )
-  const seen = switchIn(context.dryRun ? 'untouched 0 0' : said)
+  const seen = parseSwitchState(context.dryRun ? 'untouched 0 0' : said)
   if (seen !== null) return seen
   const { name } = context.source.spec
-  const { state } = placeOf(context)
+  const { state } = switchPaths(context)
   throw stuck(
     `${name}: ${state} is damaged, so evha does not know which version runs`,
     `to restore the old version, on ${name}: \`echo returning ${fact(context, 'check').head.height} 0 > ${state}\`; then \`evha resume\``,
@@ -150,14 +158,14 @@ export async function readSwitch(context: UpgradeContext): Promise<Switch> {
 }
 
 /** null for a text that switch-version.sh has not written. */
-export function switchIn(text: string): Switch | null {
+export function parseSwitchState(text: string): SwitchState | null {
   const [, word, before, after, tried = ''] = /^(\w+) (\d+) (\d+) ?(\S*)$/.exec(text) ?? []
   const stage = ([...stages, 'untouched'] as const).find((one) => one === word)
   return stage === undefined ? null : { stage, before: Number(before), after: Number(after), tried }
 }
 
 export function removeSwitch(context: UpgradeContext): Command {
-  const { unit, unitFile, program } = placeOf(context)
+  const { unit, unitFile, program } = switchPaths(context)
   return changes(
     `remove ${unit}`,
     script(

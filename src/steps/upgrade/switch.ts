@@ -21,8 +21,8 @@ import {
   beginSwitch,
   blockWithinMs,
   installSwitch,
-  readSwitch,
-  type Switch,
+  readSwitchState,
+  type SwitchState,
   switchedFiles,
 } from './switch-unit.ts'
 
@@ -39,7 +39,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
   ],
   // The run may have waited at its gate for days.
   precheck: async (context) => {
-    if ((await readSwitch(context)).stage !== 'untouched') return
+    if ((await readSwitchState(context)).stage !== 'untouched') return
     refuseBlocked((await whoServes(context)).findings)
     const { source } = context
     const { binary } = askedOf(context)
@@ -59,7 +59,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     await refuseChanged(context, [source])
   },
   apply: async (context) => {
-    if ((await readSwitch(context)).stage !== 'untouched') return {}
+    if ((await readSwitchState(context)).stage !== 'untouched') return {}
     const { source } = context
     const pace = fact(context, 'check')
     const stopping = {
@@ -82,7 +82,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
         timeoutMs: switchMaxMs(context),
         look: async () => {
           await context.sleep(100)
-          return !held.includes((await readSwitch(context)).stage) || null
+          return !held.includes((await readSwitchState(context)).stage) || null
         },
       })
     }
@@ -90,23 +90,23 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     return {}
   },
   verify: async (context) =>
-    (await readSwitch(context)).stage !== 'untouched' ? done({}) : notYet('the switch has not begun'),
+    (await readSwitchState(context)).stage !== 'untouched' ? done({}) : notYet('the switch has not begun'),
   keepsJournal: 'first',
 }
 
-type Settled = Switch & { readonly stage: 'untouched' | 'new' | 'old' }
-const isSettled = (seen: Switch): seen is Settled => ['untouched', 'new', 'old'].includes(seen.stage)
+type Settled = SwitchState & { readonly stage: 'untouched' | 'new' | 'old' }
+const isSettled = (seen: SwitchState): seen is Settled => ['untouched', 'new', 'old'].includes(seen.stage)
 
 /** Waits until one of the versions has made a block. */
 export async function settleSwitch(context: UpgradeContext): Promise<Settled> {
   const { name, unit } = context.source.spec
-  const first = await readSwitch(context)
+  const first = await readSwitchState(context)
   if (isSettled(first)) return first
   // The command that began the switch may have been cut off before it started the unit.
   await runOk(context, context.source, beginSwitch(context, first.before))
   const refuseLoops = refusingLoops(context, [context.source], 1)
   const settled = await until(context, { timeoutMs: switchMaxMs(context), everyMs: 250 }, async () => {
-    const seen = await readSwitch(context)
+    const seen = await readSwitchState(context)
     if (seen.stage === 'restored') await refuseLoops()
     return isSettled(seen) ? seen : null
   })
@@ -125,7 +125,7 @@ export const awaitBlock: Step<'awaitBlock', UpgradeFacts> = {
   apply: (context) => settleSwitch(context).then(() => undefined),
   verify: async (context) => {
     const { name, unit } = context.source.spec
-    const { stage, tried } = await readSwitch(context)
+    const { stage, tried } = await readSwitchState(context)
     if (stage === 'new') return done({})
     if (stage !== 'old') return notYet(`${name} has made no block yet`)
     const own = restartOf(context, context.source)?.own

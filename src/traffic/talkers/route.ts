@@ -17,7 +17,7 @@ import {
   intakesAmong,
   likeliestPort,
   type NamedPort,
-  placeOf,
+  portInWords,
   someOf,
   talkersInWords,
   withPurposes,
@@ -108,7 +108,7 @@ const staysThere = 'a follower accepts transactions, and keeps them in its memor
 
 function withoutRoute({ spec }: Host, ports: Ports): Finding {
   const intakes = intakesAmong(ports ?? [])
-  const places = intakes.map((one) => placeOf(one, spec.address))
+  const places = intakes.map((one) => portInWords(one, spec.address))
   const talkers = talkersInWords(intakes, [])
   const port = likeliestPort(intakes) ?? 'PORT'
   const quiet =
@@ -178,7 +178,7 @@ async function bypassing(
     warns(
       'proxy-bypassed',
       name,
-      `transactions sent to ${intakes.map((one) => placeOf(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
+      `transactions sent to ${intakes.map((one) => portInWords(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
       `only a proxy holds requests and follows the leader; ${staysThere}`,
       `point these clients at port ${route.listen.port} of ${route.proxies.join(' or ')}`,
       `connected to port ${route.port}: ${direct}`,

@@ -25,7 +25,7 @@ export const likeliestPort = (intakes: readonly OpenPort[]): number | null =>
   (intakes.find(({ talkers }) => talkers.length > 0) ?? intakes[0])?.port ?? null
 
 /** The port as a client writes it; `address` is that of the node's host. */
-export const placeOf = ({ host, port, inside }: OpenPort, address: string): string =>
+export const portInWords = ({ host, port, inside }: OpenPort, address: string): string =>
   inside?.isPublished === false
     ? `port ${port} of its container`
     : hostPort(host === '*' ? address : host, port)

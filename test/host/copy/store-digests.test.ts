@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { expect, test } from 'vitest'
-import { digestsOf } from '../../../src/host/copy/store-digests.ts'
+import { readAndNoteDigests } from '../../../src/host/copy/store-digests.ts'
 import type { StoreOptions } from '../../../src/host/copy/store-list.ts'
 import { lockDir, storeTree } from '../../../src/host/files/tree.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
@@ -38,7 +38,7 @@ async function readHere(source: StoreOptions['source'], where: 'source' | 'peer'
     },
   } as unknown as StepContext
   const { manifest } = listedHere(storeTree(spec))
-  const read = await digestsOf(context, host, { source }, { manifest, paths: [...manifest.keys()] })
+  const read = await readAndNoteDigests(context, host, { source }, { manifest, paths: [...manifest.keys()] })
   expect([...read.values()].every(({ digest }) => digest.startsWith('full:'))).toBe(true)
   return { waitedMs: Math.round(waitedMs / 100) * 100, nice: Number(readFileSync(`${dir}/nice`, 'utf8')) }
 }

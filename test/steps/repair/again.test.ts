@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { clientCopy } from '../../../src/evm/client-copy/copy.ts'
 import { warmUpUnit } from '../../../src/evm/warm-up/place.ts'
 import { Following } from '../../../src/evm/warm-up/progress.ts'
-import { staleOnes } from '../../../src/evm/warm-up/stall-detection.ts'
+import { restartStalled } from '../../../src/evm/warm-up/stall-detection.ts'
 import { usualClient } from '../../../src/evnode/execution.ts'
 import type { ClientContext, Host } from '../../../src/step/step.ts'
 import { ofClient } from '../../../src/steps/repair/client-diagnosis.ts'
@@ -71,7 +71,7 @@ async function afterCopy() {
     const following = new Following(0)
     following.endedSince(0)
     put({ [`${fullNode}.ends`]: '2' })
-    return staleOnes(context, [host], { following: new Map([['node-3', following]]), filled: new Set() })
+    return restartStalled(context, [host], { following: new Map([['node-3', following]]), filled: new Set() })
   }
   return { ...here, context, found, good, fullNode, judge }
 }

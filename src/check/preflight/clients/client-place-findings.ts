@@ -73,7 +73,7 @@ const isOf = ({ address, ssh }: Host['spec'], host: string) => host === address 
 /** Two nodes with one client would lead it to two heads, or read what another node drives. */
 export function oneClientTwice(nodes: readonly Host[], client: ExecutionClient): Finding[] {
   return addresses.flatMap(({ key, what }) => {
-    const places = nodes.map((host) => placeOf(nodes, host, clientOn(host, client)[key]))
+    const places = nodes.map((host) => canonicalHostPort(nodes, host, clientOn(host, client)[key]))
     return nodes.flatMap((host, k) => {
       const first = places.indexOf(places[k] ?? '')
       const other = nodes[first]
@@ -93,7 +93,7 @@ export function oneClientTwice(nodes: readonly Host[], client: ExecutionClient):
 }
 
 /** Host and port, the same for every name that the runbook has for the host; '' when it is no URL. */
-function placeOf(nodes: readonly Host[], host: Host, url: string): string {
+function canonicalHostPort(nodes: readonly Host[], host: Host, url: string): string {
   const target = urlTarget(url)
   if (target === undefined) return ''
   const owner = isLoopback(target.host) ? host : nodes.find(({ spec }) => isOf(spec, target.host))

@@ -10,7 +10,7 @@ import { changedSinceTrial } from './changes.ts'
  * For the last moment at which the stopped cluster can still return. Makes the client of the future single sequencer fit, and throws
  * when that node could not start. `mayReturn`: the run then starts the cluster again.
  */
-export async function readyToGoAlone(
+export async function prepareToGoAlone(
   context: ClientContext,
   host: Host,
   { heights, target }: Pick<RankedStores, 'heights' | 'target'>,

@@ -16,13 +16,13 @@ import { talk } from '../../output.ts'
  * failure ends with a command that has all the answers.
  */
 export async function inspectedHosts(
-  wishes: InitOptions,
+  options: InitOptions,
   out: string,
   terminal: TerminalSettings,
-  look: (wishes: InitOptions) => Promise<InitResult>,
-  attach: (wishes: InitOptions, why: InContainer | StartedOtherwise) => Promise<string | null>,
+  look: (options: InitOptions) => Promise<InitResult>,
+  attach: (options: InitOptions, why: InContainer | StartedOtherwise) => Promise<string | null>,
 ): Promise<InitResult> {
-  let asked = wishes
+  let asked = options
   const attached = new Set<string>()
   for (;;) {
     try {
@@ -64,15 +64,15 @@ export const given = (flag: string, value: string | number | undefined) =>
   value === undefined ? [] : [flag, String(value)]
 
 /** The operator's options and answers as one command. */
-export function commandOf(wishes: InitOptions, out: string): string {
-  const { source, peers, unit, db, raftPort, identityFile, knownHostsFile } = wishes
+export function commandOf(options: InitOptions, out: string): string {
+  const { source, peers, unit, db, raftPort, identityFile, knownHostsFile } = options
   return quoteAll([
     'evha',
     'init',
     ...given('--source', source),
     ...peers.flatMap((peer) => given('--peer', peer)),
     ...given('--out', out),
-    ...given('--proxy', wishes.proxy),
+    ...given('--proxy', options.proxy),
     ...given('--unit', unit),
     ...given('--db', db),
     ...given('--raft-port', raftPort),

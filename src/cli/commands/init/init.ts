@@ -145,7 +145,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const { stdout, env } = process
   const terminal = terminalOf(shared, 'evha init --source SSH --peer SSH --peer SSH --out FILE')
   if (options.out !== undefined) newFile(options.out)
-  const wishes = await optionsOf(options, terminal)
+  const request = await optionsOf(options, terminal)
   const file = options.out ?? (await askOut(terminal))
   const path = newFile(file)
   const passphraseOf = terminalPassphrase(terminal)
@@ -161,7 +161,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
     return ownDa
   }
   const result = await inspectedHosts(
-    wishes,
+    request,
     file,
     terminal,
     (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf, askOnce, askDaOnce),
@@ -210,7 +210,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   }
 }
 
-/** The wishes from the command line, and on a terminal from questions. */
+/** The options from the command line, and on a terminal from questions. */
 async function optionsOf(options: Options, terminal: Terminal): Promise<InitOptions> {
   const source = options.source ?? (await asked(terminal, '--source', 'the sequencer, [user@]host[:port]'))
   const peers = options.peer ?? (await askPeers(terminal))

@@ -37,7 +37,7 @@ export async function initNew(
 ): Promise<Result> {
   if (options.out !== undefined) newFile(options.out)
   const { identity, knownHosts } = options
-  const wishes: NewChainRequest = {
+  const request: NewChainRequest = {
     chain: options.chain ?? (await asking.asked('--chain', 'the id of the new chain')),
     hosts: options.peer ?? (await asking.hosts()),
     binary:
@@ -53,18 +53,20 @@ export async function initNew(
   const path = newFile(file)
   const assumed: string[] = []
   const ask = terminalPassphrase(terminal)
-  const hosts = await withHostKeys(terminal, () => withOwnAddresses(wishes, ask)).catch((thrown: unknown) => {
-    rethrowIfStopped(thrown)
-    assumed.push(`each host has the address of its login; evha could not ask: ${printable(thrown.message)}`)
-    return wishes.hosts
-  })
-  const text = await newChainRunbook({ ...wishes, hosts }, file).catch((thrown: unknown) => {
-    throw withCommand(thrown, commandOf(wishes, file))
+  const hosts = await withHostKeys(terminal, () => withOwnAddresses(request, ask)).catch(
+    (thrown: unknown) => {
+      rethrowIfStopped(thrown)
+      assumed.push(`each host has the address of its login; evha could not ask: ${printable(thrown.message)}`)
+      return request.hosts
+    },
+  )
+  const text = await newChainRunbook({ ...request, hosts }, file).catch((thrown: unknown) => {
+    throw withCommand(thrown, commandOf(request, file))
   })
   writeNew(path, text)
   return {
     exitCode: 0,
-    json: jsonOf('init', { file: path, chain: wishes.chain, found: [], assumed, warnings: [] }),
+    json: jsonOf('init', { file: path, chain: request.chain, found: [], assumed, warnings: [] }),
     text: `${path}\n`,
     last: [
       ...assumed.map((one) => `assumed: ${one}`),

@@ -43,9 +43,9 @@ const isStaged = ({ source, facts, runbook, besideLive }: TrialContext, host: Pi
   besideLive ??
   (runbook.newChain === null && host.spec.name === source.spec.name && facts.startRest === undefined)
 
-export async function unitOnTrial(context: TrialContext, host: Host): Promise<OnTrial> {
+export async function prepareTrialUnit(context: TrialContext, host: Host): Promise<OnTrial> {
   const { spec } = host
-  const unit = context.instead?.unit ?? (await futureUnit(context, host))
+  const unit = context.instead?.unit ?? (await loadFutureUnit(context, host))
   const besideLive = isStaged(context, host)
   const tellsWhenUp = holdsContainer(unit)
   const key = spec.kms === undefined ? {} : { key: throwawayKey(spec) }
@@ -73,7 +73,7 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
  * The future or present unit of the member with the drop-ins of others. Its permit and the keeper of its DA
  * start height are left out, because only the member needs them.
  */
-async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
+async function loadFutureUnit(context: TrialContext, host: Host): Promise<Unit> {
   const { spec } = host
   if (isStaged(context, host))
     return parseUnit(withoutKeeper(await runOk(context, host, readFile(staged(spec).unit))))

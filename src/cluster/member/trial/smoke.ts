@@ -14,7 +14,7 @@ import { withVariables } from '../../../host/systemd/started-node.ts'
 import { endUnit } from '../../../host/systemd/systemd.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../../step/step.ts'
-import { futureConfigPath, installScratch, type OnTrial, unitOnTrial } from './future-unit.ts'
+import { futureConfigPath, installScratch, type OnTrial, prepareTrialUnit } from './future-unit.ts'
 import { makeThrowawayKey, trySigning } from './signing.ts'
 import {
   endTrials,
@@ -98,7 +98,7 @@ export async function bootstrapAgain(context: TrialContext, host: Host): Promise
 /** Tries the unit once more, on the bootstrapped Raft directory. */
 export async function tryKept(context: TrialContext, host: Host): Promise<void> {
   await ended(context, host, async () => {
-    const unit = await unitOnTrial(context, host)
+    const unit = await prepareTrialUnit(context, host)
     await runOk(context, host, installScratch(context, host.spec))
     if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
     await tryKms(context, host, unit)
@@ -123,7 +123,7 @@ export async function tryBeside(
   }
   const context = { ...given, besideLive: true, instead: { ...files, settings } }
   await ended(context, host, async () => {
-    const unit = await unitOnTrial(context, host)
+    const unit = await prepareTrialUnit(context, host)
     await runOk(context, host, installScratch(context, host.spec))
     const frame = addedFrameUnit(files.unit, spec.unit, added)
     if (frame !== null) await startTrial(context, host, 'frame', frame)
@@ -169,7 +169,7 @@ async function ended<T>(context: TrialContext, host: Host, trial: () => Promise<
 }
 
 async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
-  const unit = await unitOnTrial(context, host)
+  const unit = await prepareTrialUnit(context, host)
   await runOk(context, host, installScratch(context, host.spec))
   const beganMs = context.now()
   if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)

@@ -22,8 +22,8 @@ export async function chooseImages(
   asked: Asked,
   mayBeAway: readonly Host[] = [],
 ): Promise<ChosenImages> {
-  const nodes = await imagesOf(context, asked.image, mayBeAway)
-  const clients = await imagesOf(context, asked.client?.image, mayBeAway)
+  const nodes = await findOrPullImages(context, asked.image, mayBeAway)
+  const clients = await findOrPullImages(context, asked.client?.image, mayBeAway)
   if (nodes.length < 2 && clients.length < 2) return { node: nodes[0], client: clients[0] }
   const differences = [differing(asked.image, nodes), differing(asked.client?.image, clients)].flat()
   const commands = choicesIn(asked, nodes).flatMap((ofNode) =>
@@ -39,7 +39,7 @@ export async function chooseImages(
   )
 }
 
-async function imagesOf(context: StepContext, name: string | undefined, mayBeAway: readonly Host[]) {
+async function findOrPullImages(context: StepContext, name: string | undefined, mayBeAway: readonly Host[]) {
   if (name === undefined) return []
   const answers = await onEach(context.nodes, async (host) => {
     const find = () => runOk(context, host, findImage(name))

@@ -89,7 +89,7 @@ export const unfence: MigrationStep<'unfence'> = {
 }
 
 /** The source's unit after a stop in progress; a stop that takes too long is ended by SIGKILL. */
-async function stopped(context: MigrationContext): Promise<UnitState> {
+async function awaitStopOrKill(context: MigrationContext): Promise<UnitState> {
   const { source } = context
   const inspect = () => unitStateOn(context, source)
   const settled = async () => {
@@ -119,7 +119,7 @@ export const startSource: MigrationStep<'startSource'> = {
   apply: async (context) => {
     const { source } = context
     const heightBefore = context.facts.stopSource?.height ?? (await heightOf(context, source))
-    const unit = await stopped(context)
+    const unit = await awaitStopOrKill(context)
     if (unit.active === 'failed') await runOk(context, source, resetFailed(source.spec.unit))
     const start = startUnit(source.spec.unit)
     if (unit.active !== 'active')

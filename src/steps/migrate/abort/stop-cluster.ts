@@ -20,7 +20,7 @@ const copyEndsTimeoutMs = 30_000
  * A run that was interrupted before its preparations may never have claimed the source. It must not undo another run's
  * work there, so it claims the source now or stops.
  */
-async function claimedForUs(context: MigrationContext): Promise<void> {
+async function claimIfUnclaimed(context: MigrationContext): Promise<void> {
   const { source, run, facts } = context
   if (facts.preparePeers !== undefined) return
   const { name } = source.spec
@@ -45,7 +45,7 @@ export const killCopies: MigrationStep<'killCopies'> = {
   name: 'killCopies',
   plan: () => ['wait until no copy writes to a peer any more'],
   apply: async (context) => {
-    await claimedForUs(context)
+    await claimIfUnclaimed(context)
     await onReachable(context, context.peers, async (peer) => {
       if (await isUnitUp(context, peer)) return
       const free = await until(context, { timeoutMs: copyEndsTimeoutMs, everyMs: 500 }, async () =>

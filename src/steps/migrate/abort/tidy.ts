@@ -5,7 +5,7 @@ import { askClient, silence } from '../../../evm/client-state.ts'
 import { clientOf, executionOf } from '../../../evm/execution.ts'
 import { undoMesh } from '../../../evm/mesh/mesh.ts'
 import { homeFiles } from '../../../evnode/home.ts'
-import { mayClean, readClaim } from '../../../host/fence/claim.ts'
+import { claimForCleaning, readClaim } from '../../../host/fence/claim.ts'
 import { remove } from '../../../host/files/files.ts'
 import { fileExists } from '../../../host/files/swap.ts'
 import { endRestoring } from '../../../host/start-files/start-files.ts'
@@ -26,7 +26,7 @@ export const tidy: MigrationStep<'tidy'> = {
   ],
   apply: async (context) => {
     const { source } = context
-    if (!(await mayClean(context))) return undefined
+    if (!(await claimForCleaning(context))) return undefined
     await endSeeding(context)
     await removeCopies(context)
     await removeTrials(context)

@@ -54,7 +54,7 @@ async function openCopies(context: MigrationContext, tables: number): Promise<Op
     `opening the ${tables} tables of each copy, to see how long the node takes; the chain runs`,
     'detail',
   )
-  const took = await onEach(context.peers, (peer) => openingMs(context, peer))
+  const took = await onEach(context.peers, (peer) => timeOpening(context, peer))
   const measured = Object.values(took).flatMap((ms) => ms ?? [])
   const at = new Date(context.now()).toISOString()
   if (measured.length > 0) return { at, tables, ms: Math.max(...measured), source: 'measured here' }
@@ -62,7 +62,7 @@ async function openCopies(context: MigrationContext, tables: number): Promise<Op
 }
 
 /** The quicker of two openings is like that of the window: it did not wait for the disk. Null if the copy does not open. */
-async function openingMs(context: MigrationContext, peer: Host): Promise<number | null> {
+async function timeOpening(context: MigrationContext, peer: Host): Promise<number | null> {
   const startedMs = context.now()
   const first = await askStore(context, peer, openingMaxMs)
   const againMs = context.now()

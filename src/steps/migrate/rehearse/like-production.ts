@@ -1,6 +1,6 @@
 import { changes, reads, script } from '../../../base/command.ts'
 import { blocked } from '../../../base/errors.ts'
-import { imageOf } from '../../../cluster/member/install-container.ts'
+import { pinSourceImage } from '../../../cluster/member/install-container.ts'
 import { clientOn } from '../../../evm/execution.ts'
 import { installPlanned } from '../../../evm/install/install.ts'
 import { planClient } from '../../../evm/install/plan.ts'
@@ -11,7 +11,7 @@ import { nodeCommand } from '../../../evnode/unit/node-command.ts'
 import { isHarmlessVariable, rehearsable } from '../../../evnode/unit/rehearsed.ts'
 import { composeFile, containerDir } from '../../../host/container/compose-file.ts'
 import { holdsContainer } from '../../../host/container/contained.ts'
-import { bringImage, pinnedImage } from '../../../host/container/image.ts'
+import { bringImage, pinImageOn } from '../../../host/container/image.ts'
 import { containerFiles, launcherText } from '../../../host/container/launcher.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { installBinary } from '../../../host/install-identity.ts'
@@ -21,16 +21,16 @@ import type { Host, StepContext } from '../../../step/step.ts'
 import { stageUser } from './stage-host.ts'
 
 /** What production's sequencer runs. */
-export async function programsOf(production: StepContext) {
+export async function pinProductionPrograms(production: StepContext) {
   const { source } = production
   const { unit } = await readNodeFiles(production, source)
   const client = executionClientOf(nodeCommand(unit))
   const running = client && (await runningClient(production, source, clientOn(source, client)))
   if (client !== null && running === null) throw noClient(source)
-  const image = holdsContainer(unit) ? await imageOf(production, source) : null
+  const image = holdsContainer(unit) ? await pinSourceImage(production, source) : null
   const ofClient =
     running?.runs.kind === 'container'
-      ? await pinnedImage(production, source, running.runs.imageId, running.runs.image)
+      ? await pinImageOn(production, source, running.runs.imageId, running.runs.image)
       : null
   const digest = script('. program-bytes.sh\nprogram_digest "$1"', source.spec.binary)
   return {
@@ -47,7 +47,7 @@ export async function programsOf(production: StepContext) {
   }
 }
 
-export type Programs = Awaited<ReturnType<typeof programsOf>>
+export type Programs = Awaited<ReturnType<typeof pinProductionPrograms>>
 
 /** Gives the stage's sequencer the node of `from`, and each staging node its execution client. The migration brings the rest. */
 export async function installPrograms(

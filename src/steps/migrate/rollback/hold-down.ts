@@ -34,7 +34,7 @@ export async function holdDown(
   context: MigrationContext,
   when: 'first' | 'again' | 'ranked',
 ): Promise<MigrationFacts['stopAll']> {
-  const kept = await armSwitchs(context, when === 'ranked' ? 1 : context.quorum)
+  const kept = await armSwitches(context, when === 'ranked' ? 1 : context.quorum)
   const readDa = await sealFirst(context, when === 'first')
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
@@ -92,7 +92,7 @@ async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<s
 }
 
 /** Hosts whose dead-man switch is armed now. Throws when so many may have gone on by themselves. */
-async function armSwitchs(context: MigrationContext, enough: number): Promise<readonly Host[]> {
+async function armSwitches(context: MigrationContext, enough: number): Promise<readonly Host[]> {
   if (!mayKeep(context)) return []
   const taken = await isTakenBack(context)
   const wanted = taken ? [context.source] : membersOf(context)

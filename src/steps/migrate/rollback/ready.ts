@@ -1,4 +1,4 @@
-import { whyRunningStoreIsMute, whyStoreIsMute } from '../../../chain/offline-height.ts'
+import { askRunningStore, tryStoppedStore } from '../../../chain/offline-height.ts'
 import { roomFindings } from '../../../check/preflight/resource-findings.ts'
 import { proveWayBack } from '../../../cluster/single/container.ts'
 import { hostSilent, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
@@ -46,7 +46,7 @@ export type MuteStores = Readonly<Record<string, string | null>>
 export async function askStoppedStores(context: MigrationContext): Promise<MuteStores> {
   return await onEach(membersOf(context), (host) =>
     orSilent(async () =>
-      (await isUnitUp(context, host)) ? null : ((await whyStoreIsMute(context, host))?.why ?? null),
+      (await isUnitUp(context, host)) ? null : ((await tryStoppedStore(context, host))?.why ?? null),
     ),
   )
 }
@@ -115,7 +115,7 @@ async function inspectHost(
   ])
   const mute =
     isMember && isUp(unit)
-      ? ((await whyRunningStoreIsMute(context, host))?.why ?? null)
+      ? ((await askRunningStore(context, host))?.why ?? null)
       : (stopped[spec.name] ?? null)
   // On the other hosts files are only moved, so a full disk does not matter.
   const room = roomFindings(spec, host === context.source ? resources : { ...resources, free: {} })

@@ -1,6 +1,6 @@
 import { type Command, script } from '../../../base/command.ts'
 import { rethrowUnless } from '../../../base/errors.ts'
-import { hasFallback, readyToGoAlone } from '../../../check/preflight/starts/last-check.ts'
+import { hasFallback, prepareToGoAlone } from '../../../check/preflight/starts/last-check.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { stopForGood } from '../../../cluster/stop.ts'
 import {
@@ -35,7 +35,7 @@ export async function revertCommit(context: MigrationContext): Promise<void> {
   await keepArmed(context, source)
   // After the operator's own choice, or a height that was signed twice, evha does not start the cluster by itself.
   const mayReturn = hasFallback(context.facts.weighRollback) && mayKeep(context)
-  await readyToGoAlone(context, source, fact(context, 'rankStores'), mayReturn)
+  await prepareToGoAlone(context, source, fact(context, 'rankStores'), mayReturn)
   await disarmPeerSwitches(context)
   await mustBeForbidden(context)
   const key = fencingToken(context)

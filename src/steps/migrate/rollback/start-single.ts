@@ -70,7 +70,7 @@ export const startSingle: MigrationStep<'startSingle'> = {
 }
 
 /** A peer that does not answer keeps evha's files, behind the fence; the chain continues without it. */
-async function ownFilesAgain(context: MigrationContext, peer: Host): Promise<void> {
+async function restorePeerFiles(context: MigrationContext, peer: Host): Promise<void> {
   try {
     // A finish that failed may have moved the fence into the unit that is replaced now.
     if (!(await fileExists(context, peer, permitDropInPath(peer.spec))))
@@ -107,7 +107,7 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
     await runOk(context, context.source, reloadUnits())
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
-    await Promise.all(context.peers.map((peer) => ownFilesAgain(context, peer)))
+    await Promise.all(context.peers.map((peer) => restorePeerFiles(context, peer)))
     await fitRetiredClients(context, context.peers, fact(context, 'rankStores').heights)
     await endClaim(context)
     return { ...block, ...(await endRestoring(context, context.nodes, 'remove')) }

@@ -77,7 +77,7 @@ export async function besideDeadMan(context: ReplaceContext, host: Host, command
 }
 
 /** Gives the source the new list and starts it. Safe to repeat. */
-export const sourceGoesOver = (context: ReplaceContext): Promise<string> =>
+export const switchSourceOver = (context: ReplaceContext): Promise<string> =>
   besideDeadMan(context, context.source, takeNext(context, context.source.spec))
 
 /** The script of a member's dead-man switch. */

@@ -4,7 +4,7 @@ import { runOk } from '../../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../../step/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { nextPlace } from '../next.ts'
-import { decideForNew, sourceGoesOver } from './decision.ts'
+import { decideForNew, switchSourceOver } from './decision.ts'
 import { spareMembers, stayDown } from './start-waiting.ts'
 
 /**
@@ -21,7 +21,7 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
   apply: async (context) => {
     await Promise.all([context.journalKept(), stayDown(context, spareMembers(context))])
     await decideForNew(context)
-    await sourceGoesOver(context)
+    await switchSourceOver(context)
     return undefined
   },
   verify: async (context) => {

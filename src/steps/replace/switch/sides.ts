@@ -17,7 +17,7 @@ export const hostsThat = (context: ReplaceContext, does: keyof Pick<Change, 'sta
 /** How many members wait for the source's decision, and with which Raft directory. */
 export interface Waiting {
   readonly count: number
-  readonly placeOf: (spec: NodeSpec) => NodeSpec
+  readonly raftPlaceOf: (spec: NodeSpec) => NodeSpec
   /** When the cluster gets smaller, they wait with the old list and get the new one after the chain continues. */
   readonly spare: boolean
 }
@@ -32,7 +32,7 @@ export function waitingIn(context: ReplaceContext): Waiting {
   const spare = oldQuorum > context.quorum
   return {
     count: Math.max(oldQuorum, context.quorum) - 1,
-    placeOf: spare ? sparePlace : nextPlace,
+    raftPlaceOf: spare ? sparePlace : nextPlace,
     spare,
   }
 }

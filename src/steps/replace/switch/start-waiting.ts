@@ -17,7 +17,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
   ],
   apply: async (context) => {
     const { full } = fact(context, 'stopMembers')
-    const { count, placeOf } = waitingIn(context)
+    const { count, raftPlaceOf } = waitingIn(context)
     const others = hostsThat(context, 'stays').filter((host) => host !== context.source)
     const has = ({ spec }: Host) => full.includes(spec.name)
     // A member without the last block could win the votes of the waiting ones.
@@ -28,7 +28,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
     const waiting = others.filter(has).slice(0, count)
     await onEach(waiting, async (host) => {
       const { spec } = host
-      const start = whileArmed(spec, fencingToken(context), takeNew(context, spec, placeOf(spec), true))
+      const start = whileArmed(spec, fencingToken(context), takeNew(context, spec, raftPlaceOf(spec), true))
       const startedAtMs = Number(await runOk(context, host, start))
       await seenUp(
         context,

@@ -1,4 +1,4 @@
-import { wholly } from '../../../../host/copy/store-digests.ts'
+import { readAllDigests } from '../../../../host/copy/store-digests.ts'
 import { listStores, passTimeoutMs } from '../../../../host/copy/store-list.ts'
 import { storeTree } from '../../../../host/files/tree.ts'
 import type { Stores } from '../../../../host/listing/listed-stores.ts'
@@ -50,7 +50,7 @@ export function takeEqualListings(context: MigrationContext): Stores | null {
 /** Manifests of all nodes. If they differ only in the holes of files, evha makes the holes equal first. */
 export async function listWithEqualHoles(context: MigrationContext): Promise<Record<string, Listed>> {
   const options = stoppedStoreOptions(context)
-  const all = async () => wholly(context, options, await listStores(context, context.nodes, options))
+  const all = async () => readAllDigests(context, options, await listStores(context, context.nodes, options))
   const listed = await all()
   const here = listed[context.source.spec.name]?.manifest ?? new Map()
   const onlyHoles = context.peers.some((peer) => {

@@ -1,4 +1,4 @@
-import { digestsOf } from '../../../../host/copy/store-digests.ts'
+import { readAndNoteDigests } from '../../../../host/copy/store-digests.ts'
 import { digestCacheOf, listStores, type StoreOptions } from '../../../../host/copy/store-list.ts'
 import { storeTree } from '../../../../host/files/tree.ts'
 import { listChanges } from '../../../../host/listing/list-changes.ts'
@@ -81,7 +81,9 @@ async function withDigests(
   const stores = withChanges(before, name, changes)
   const manifest = openIn(stores, name)
   const paths = unreadIn(manifest)
-  const read = digestsOf(context, source, stoppedStoreOptions(context), { manifest, paths }).catch(() => null)
+  const read = readAndNoteDigests(context, source, stoppedStoreOptions(context), { manifest, paths }).catch(
+    () => null,
+  )
   const there = peers.map(({ spec }) => openIn(stores, spec.name))
   if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }
   const known = await read
