@@ -1,6 +1,7 @@
 // What evha has measured on a cluster at one time. It is plain data, so the rules can be tested on a recorded one.
 
 import type { DaAnswers } from '../chain/da/answers.ts'
+import type { Oversized } from '../chain/da/oversized.ts'
 import type { DaFollowing } from '../chain/da/polling.ts'
 import type { Limit } from '../chain/da/request-limit.ts'
 import type { Late } from '../chain/da/stalls.ts'
@@ -81,6 +82,8 @@ export interface LogSummary {
   readonly crashes: number
   /** How long ago it lost the lead without a stop or a hand-over, for each such time. */
   readonly leadLostAgoMs: readonly number[]
+  /** It has lately given up on a block that no blob can hold. */
+  readonly hasOversized?: true
   /** When its guard ended it, as epoch ms, for each such time. */
   readonly endedByGuardAtMs?: readonly number[]
 }
@@ -106,6 +109,8 @@ export interface Chains {
 export interface Snapshot extends ChainSnapshot {
   readonly nodes: readonly NodeSnapshot[]
   readonly outcomes: Outcomes
+  /** Absent unless the members' logs show such a block. */
+  readonly oversized?: Oversized
   readonly isAutoTiming: boolean
   /** How long the inspection of the hosts' clocks took. */
   readonly clocksMs: number

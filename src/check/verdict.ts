@@ -8,6 +8,7 @@ import { guardRules } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
 import { sameMembers, strangerFindings } from './rules/membership.ts'
 import { movesLead, outcomeRules } from './rules/outcomes.ts'
+import { behindOversized, oversizedRules } from './rules/oversized.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
 import { settingsRules } from './rules/settings.ts'
 import { upkeepRules } from './rules/upkeep.ts'
@@ -35,6 +36,7 @@ const chainRules: readonly Rule<ChainSnapshot>[] = [blocksCome, membersAreIn, sa
 const rules: readonly Rule[] = [
   ...chainRules,
   ...outcomeRules,
+  ...oversizedRules,
   raftPorts,
   volumes,
   sameMembers,
@@ -93,7 +95,7 @@ function verdictOf<S extends ChainSnapshot>(
         else if (!same.rules.includes(rule)) same.rules.push(rule)
       }
     }
-  const found = withCauses([...judged, ...more], roster)
+  const found = behindOversized(withCauses([...judged, ...more], roster))
   const isBlocked = found.some(({ level }) => level === 'blocks')
   const hasTask = found.some(({ level, id }) => level === 'blocks' && id !== 'member-waits')
   const findings = [...found, ...unchecked.map((one) => notChecked(one, hasTask))]
@@ -164,6 +166,7 @@ const order: readonly (Finding['id'] | 'moves the lead' | 'any other')[] = [
   'chain-forked',
   'chain-gone-back',
   ...hostCauses,
+  'block-too-large',
   'not-a-member',
   'members-unlisted',
   'da-token-expired',

@@ -6,6 +6,7 @@ export const findingIds = [
   'binary-missing',
   'binary-old',
   'binary-untested',
+  'block-too-large',
   'blocks-slow',
   'blocks-slower',
   'bootstrap-in-container',

@@ -1,5 +1,6 @@
 import { askDa } from '../../chain/da/answers.ts'
 import { forcedDowntimes } from '../../chain/da/forced.ts'
+import { findOversized } from '../../chain/da/oversized.ts'
 import { takesLogin } from '../../chain/da/polling.ts'
 import { isIn } from '../../cluster/members.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
@@ -101,6 +102,7 @@ export async function inspectCluster(
     users,
     updates,
     outcomes,
+    oversized,
   ] = await Promise.all([
     Promise.all([asking, heightsOnDa]).then(([answers, heights]) =>
       onReached((host) =>
@@ -166,6 +168,7 @@ export async function inspectCluster(
       updateFindings({ ...context, nodes: readable.map(({ host }) => host) }),
     ),
     inspectOutcomes(here, roster, standing.pace),
+    roster.seats.some(({ log }) => log?.hasOversized) ? findOversized(context, reached) : null,
   ])
   return {
     ...standing,
@@ -180,6 +183,7 @@ export async function inspectCluster(
       guardOnDa: of(guardOnDa, host),
     })),
     outcomes,
+    ...(oversized === null ? {} : { oversized }),
     isAutoTiming: context.runbook.raft.timing === 'auto',
     clocksMs,
     closedLinks,

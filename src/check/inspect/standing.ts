@@ -1,4 +1,5 @@
 import { lastProduced } from '../../chain/blocks.ts'
+import { refusalsIn } from '../../chain/da/oversized.ts'
 import { heightOf } from '../../chain/head.ts'
 import { highestHead, isIn, type MemberStatus, probeTwice, probeWithin } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
@@ -156,6 +157,7 @@ export function summaryOf(events: readonly LogEvent[]): LogSummary {
   const firstLed = elected < 0 ? undefined : events.slice(elected).find((one) => one.kind === 'produced')
   return {
     ...(firstLed?.kind === 'produced' ? { ledFrom: firstLed.height } : {}),
+    ...(refusalsIn(events).length > 0 ? { hasOversized: true } : {}),
     refuses: refusedBlock(events),
     error: error.replaceAll('\n', ': ').slice(0, errorMax),
     produced: lastProduced(events.slice(starts.at(-1) ?? 0)) ?? 0,

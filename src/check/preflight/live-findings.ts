@@ -62,7 +62,8 @@ export async function liveFindings(
         ? []
         : startedOtherwise(spec, here.starters, files.unitState, nodeCommand(files.unit))),
     )
-  const down = here === null ? [] : await noBlockFindings(context, source, config, here.survey.clockMs)
+  const down =
+    here === null ? [] : await noBlockFindings(context, source, config, here.survey.clockMs, files.unitState)
   if (down.length > 0)
     return { findings: [...down, ...findings.filter(({ id }) => id !== 'sequencer-down')], facts: null }
   const chain = await tried(findings, source, () => readChain(context, files))

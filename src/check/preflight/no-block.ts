@@ -1,11 +1,12 @@
 import { duration } from '../../base/time-words.ts'
+import { findOversized, oversizedFinding } from '../../chain/da/oversized.ts'
 import { heightOf } from '../../chain/head.ts'
 import { causeOf, systemdsReason } from '../../cluster/crash-loop.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { explainError } from '../../evnode/log/errors.ts'
 import { readLogLine } from '../../evnode/log/line.ts'
 import { eventOf, lastFatalError, readLog } from '../../evnode/log/logs.ts'
-import { lastLogOf } from '../../host/systemd/systemd.ts'
+import { lastLogOf, type UnitState } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { blocks, type Finding } from '../../step/finding.ts'
 import { runOk, until } from '../../step/run-command.ts'
@@ -20,8 +21,13 @@ export async function noBlockFindings(
   host: Host,
   config: NodeConfig,
   clockMs: number,
+  unitState?: Pick<UnitState, 'restarts' | 'active'>,
 ): Promise<Finding[]> {
   const { name, unit } = host.spec
+  // It makes some blocks between its exits, so its head may be new.
+  const hasExited = unitState !== undefined && (unitState.restarts > 0 || unitState.active === 'failed')
+  const oversized = hasExited ? await findOversized(context, [host]) : null
+  if (oversized !== null) return [oversizedFinding(oversized, name)]
   const state = await context.rpc(host).state()
   const head = state.kind === 'ok' ? state.value : null
   const restMs = config.lazyMode ? config.lazyIntervalMs : config.blockTimeMs

@@ -1,3 +1,5 @@
+import { exceedsBlob, largerBuild } from '../blob-limit.ts'
+
 /** The meaning of a node's last error. */
 export interface KnownError {
   readonly cause: string
@@ -73,6 +75,13 @@ export const knownErrors: readonly Entry[] = [
     diskFull,
     'the disk is full',
     'make room on the disk that `df -h` shows as full, then restart the node; `evha check RUNBOOK` says whether its store is damaged',
+    false,
+  ),
+  // The node calls this a failure of its execution client.
+  entry(
+    exceedsBlob,
+    'a block is larger than a blob, so the node exits whenever it submits that block',
+    `\`evha check RUNBOOK\` names the block; only a larger limit helps, in DA and in the node: ${largerBuild()}`,
     false,
   ),
   entry(

@@ -46,6 +46,8 @@ export function describeEvent(meaning: Exclude<LogMeaning, { kind: 'produced' | 
       return 'waited for headers of its peers before it produces (30 s at most)'
     case 'daFailed':
       return 'DA did not take what it submitted'
+    case 'blobTooLarge':
+      return `gave up on a block's ${meaning.item}, which no blob can hold`
     case 'clientAhead':
       return `found its execution client at block ${meaning.height}, ahead of its store, and rolls it back to ${meaning.target}`
     case 'clientTakenBack':

@@ -44,6 +44,8 @@ export type LogMeaning =
   | { readonly kind: 'peerConnected'; readonly peerId: string }
   | { readonly kind: 'daSubmitted'; readonly item: string; readonly count: number }
   | { readonly kind: 'daFailed'; readonly error: string }
+  /** The node gives up, and ends. A member's last error is then only that it has lost the lead. */
+  | { readonly kind: 'blobTooLarge'; readonly item: 'header' | 'data'; readonly error: string }
   /** Its execution client is ahead of its store; the node takes it back by itself, or fails (replay.go). */
   | { readonly kind: 'clientAhead'; readonly height: number; readonly target: number }
   | { readonly kind: 'clientTakenBack'; readonly target: number }
@@ -107,6 +109,8 @@ const meanings: Readonly<Record<string, Reader>> = {
   }),
   'DA layer submission failed': ({ fields }) => ({ kind: 'daFailed', error: fields['error'] ?? '' }),
   'failed to submit headers': ({ fields }) => ({ kind: 'daFailed', error: fields['error'] ?? '' }),
+  'CRITICAL: Header exceeds DA blob size limit - halting to prevent live lock': tooLarge('header'),
+  'CRITICAL: Data exceeds DA blob size limit - halting to prevent live lock': tooLarge('data'),
   'execution layer ahead, attempting automatic rollback': ({ fields }) =>
     // Some builds use the name of the other lines.
     toTarget('clientAhead', fields['exec_height'] ?? fields['exec_layer_height'], fields['target_height']),
@@ -138,6 +142,10 @@ function toTarget(
 ): LogMeaning | undefined {
   const [height, target] = [whole(from), whole(to)]
   return height === undefined || target === undefined ? undefined : { kind, height, target }
+}
+
+function tooLarge(item: 'header' | 'data'): Reader {
+  return ({ fields }) => ({ kind: 'blobTooLarge', item, error: fields['error'] ?? '' })
 }
 
 function initialized({ fields }: LogLine): LogMeaning | undefined {

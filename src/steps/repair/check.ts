@@ -1,4 +1,5 @@
 import { blocked } from '../../base/errors.ts'
+import { refuseOversized } from '../../chain/da/oversized.ts'
 import { votersIn } from '../../check/rules/settings.ts'
 import { findCluster, pointless } from '../../cluster/found.ts'
 import { isIn, probeMember, probeMembers } from '../../cluster/members.ts'
@@ -130,6 +131,7 @@ async function othersMustBeIn(context: RepairContext): Promise<void> {
     return seen.every(isIn) ? true : null
   })
   if (areIn !== null && others.length >= context.quorum) return
+  await refuseOversized(context, [memberOf(context), ...others])
   const out = seen.filter((one) => !isIn(one)).map(({ host }) => host.spec)
   const names = out.map(({ name }) => name).join(', ')
   const up = seen.filter(({ unit }) => unit?.active === 'active').length

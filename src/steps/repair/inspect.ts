@@ -1,4 +1,5 @@
 import { rethrowUnless } from '../../base/errors.ts'
+import { refusalsIn, refuseOversized } from '../../chain/da/oversized.ts'
 import { highest, progressOf } from '../../chain/da/progress.ts'
 import { lastBlobsOn } from '../../chain/da/stalls.ts'
 import { firstOther } from '../../chain/first-other.ts'
@@ -73,6 +74,7 @@ export async function inspectDamage(
 ): Promise<RepairInspection> {
   const unit = await unitStateOn(context, host)
   const logged = await eventsOfUnit(context, host)
+  if (refusalsIn(logged).length > 0) await refuseOversized(context, [host, ...othersOf(context)])
   const events = sinceWorking(logged)
   const error = refusedBlock(logged)?.error ?? rejectedByClient(logged) ?? lastFatalError(events)
   const damage = (await damagedConfig(context, host))?.damage ?? null
