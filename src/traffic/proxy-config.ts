@@ -1,4 +1,5 @@
 import { hostPort } from '../base/host-port.ts'
+import { transactionBytesMax } from '../evnode/blob-limit.ts'
 import type { Rise } from '../evnode/rpc/role-check.ts'
 import { leaderCheck, singleCheck } from '../evnode/rpc/role-check.ts'
 import type { HostPort } from '../runbook/words.ts'
@@ -126,20 +127,41 @@ export const countsHeld = `  http-after-response set-var(proc.held) var(proc.hel
  * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
  */
 export function proxyConfig(plan: ProxyPlan): string {
-  const { socket, targets, isLazy } = plan
+  const { chain, socket, targets, isLazy } = plan
+  const bytesMax = transactionBytesMax(chain)
   const newest = `unix@${newestSocket(socket)}`
   const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
   const rises = targets
     .map(riseOf)
     .map(({ led, rose }) => `  set-var ${led} int(0)\n  set-var ${rose} int(0)\n`)
   return `${configHead(plan, rises.join(''))}
+  # A block with a larger transaction fits into no blob, and would end every leader.
+  acl large req.hdr_val(content-length) gt ${bytesMax}
+.if feature(LUA)
+  http-request set-var(txn.most) int(${bytesMax}) if large
+  http-request use-service lua.too_large if large
+.else
+  http-request deny deny_status 413 if large
+.endif
 ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   http-request set-var(txn.came) date(0,ms) unless open
-  http-response set-var(txn.answered) bool(true)
+  http-response set-var(txn.answered) bool(true) unless { be_name counted } { status 503 }
   acl held var(txn.came) -m found
   http-after-response set-var(proc.refused) var(proc.refused),add(1) unless { var(txn.answered) -m found } || { status lt 500 }
 ${countsHeld}
   default_backend chain
+.if feature(LUA)
+.if version_atleast(2.6)
+  use_backend counted if { req.hdr(transfer-encoding) -m found }
+
+# A body in chunks names no length, so it is counted on its way.
+backend counted
+  mode http
+  option abortonclose
+  filter lua.limit_body ${bytesMax}
+  server _newest ${newest}
+.endif
+.endif
 
 # After a reload the old process checks no node any more. It hands its requests to the newest one here.
 frontend handed-over
@@ -175,7 +197,10 @@ ${lines((target) => roleBackend(target, targets[0], (isSingle) => leaderCheck(is
 
 export const newestSocket = (socket: string): string => `${socket.replace(/\.sock$/, '')}.new`
 
-/** HAProxy's own retries cannot notice a reload. Its truth values are numbers before version 3.1. */
+/**
+ * HAProxy's own retries cannot notice a reload. Its truth values are numbers before version 3.1. A node never gets the end
+ * of a body that the filter refuses, so it takes no transaction from it.
+ */
 export const waitProgram = `-- Written by evha. A request waits here for a producer, or for a reload.
 local function is(value) return value == true or value == 1 end
 
@@ -188,6 +213,39 @@ core.register_action("await_producer", { "http-req" }, function(txn, servers)
     core.msleep(${pollMs})
   end
 end, 1)
+
+local function too_large(most) return "no block can hold this transaction: the limit is " .. most .. " bytes\\n" end
+
+-- Many clients read no answer until they have sent everything.
+core.register_service("too_large", "http", function(applet)
+  while #applet:receive(16384) > 0 do end
+  local body = too_large(applet:get_var("txn.most"))
+  applet:set_status(413)
+  applet:add_header("content-type", "text/plain")
+  applet:add_header("content-length", #body)
+  applet:start_response()
+  applet:send(body)
+end)
+
+if not core.register_filter then return end
+local Limit = { id = "evha's limit of a body", flags = filter.FLT_CFG_FL_HTX }
+Limit.__index = Limit
+function Limit:new() return setmetatable({ bytes = 0, most = self.most }, Limit) end
+function Limit:start_analyze(_, channel)
+  if not channel:is_resp() then filter.register_data_filter(self, channel) end
+end
+function Limit:http_payload(_, message)
+  self.bytes = self.bytes + #(message:body() or "")
+  if self.bytes > self.most then message:remove() end
+end
+function Limit:http_end(txn, message)
+  if message:is_resp() or self.bytes <= self.most then return end
+  txn:done({ status = 413, headers = { ["content-type"] = { "text/plain" } }, body = too_large(self.most) })
+end
+core.register_filter("limit_body", Limit, function(limit, words)
+  limit.most = tonumber(words[1])
+  return limit
+end)
 `
 
 /**

@@ -3,12 +3,14 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, symlinkSync } from 'node:fs'
-import { createServer as createHttp } from 'node:http'
+import { createServer as createHttp, request } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { dirname } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { WhyNot } from '../../src/base/why-not.ts'
+import { transactionBytesMax } from '../../src/evnode/blob-limit.ts'
 import { single } from '../../src/traffic/proxy-config.ts'
 import { countFor, readProxyStatus } from '../../src/traffic/proxy-socket.ts'
 import { proxyPlace } from '../../src/traffic/route-units.ts'
@@ -34,6 +36,37 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       targets.map(() => ({ status: 200 })),
     )
   })
+
+  test.each(['a length', 'chunks'])(
+    'a body with %s reaches the leader only if a blob can hold it',
+    async (kind) => {
+      const taken: number[] = []
+      const application = createHttp((asked, response) =>
+        text(asked).then(
+          ({ length }) => response.end(`taken ${taken.push(length)}`),
+          () => undefined,
+        ),
+      )
+      const rpc = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
+      const leader = { name: 'node-1', rpc, application: await served(application) }
+      const send = await proxyFor([{ ...leader, name: single }, leader])
+      await send()
+      const post = async (bytes: number) => {
+        const headers = kind === 'chunks' ? { 'transfer-encoding': 'chunked' } : { 'content-length': bytes }
+        const sent = request({ host, port: send.port, method: 'POST', headers, agent: false })
+        sent.on('error', () => undefined).end(Buffer.alloc(bytes, 'a'))
+        const [answer] = await once(sent, 'response')
+        return `${answer.statusCode} ${await text(answer)}`
+      }
+      const most = transactionBytesMax('c')
+      expect([await post(most + 1), await post(most), await post(5)]).toEqual([
+        `413 no block can hold this transaction: the limit is ${most} bytes\n`,
+        '200 taken 2',
+        '200 taken 3',
+      ])
+      expect(taken).toEqual(['a=b'.length, most, 5])
+    },
+  )
 
   test('over two reloads, a waiting request and a connection that was idle for 11 s reach the next leader', async () => {
     const cluster = { leader: 'node-1', checks: 0 }
@@ -63,13 +96,17 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     await sleep(11_000)
     await send.reload()
     await leads('nobody')
-    const waiting = Promise.all([overKept(), send()])
+    const inChunks = request({ host, port: send.port, method: 'POST', agent: false })
+    inChunks.write('a=')
+    const chunked = once(inChunks.end('b'), 'response').then(([answer]) => text(answer))
+    const waiting = Promise.all([overKept(), send(), chunked])
     await leads('nobody')
     await send.reload()
     await leads('node-2')
     expect(await waiting).toMatchObject([
       expect.stringContaining('taken by node-2'),
       { body: 'taken by node-2' },
+      'taken by node-2',
     ])
   })
 
