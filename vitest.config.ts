@@ -8,6 +8,7 @@ const mocking = ['test/run/start-unproved.test.ts', 'test/sim/another-procedure.
 /** What stands between a chain and a second signature. Every pull request runs these, however long they take. */
 const safety = [
   'test/evnode/guard/decide.test.ts',
+  'test/evnode/guard/loop/loop.test.ts',
   'test/host/dead-man/script.test.ts',
   'test/host/fence/member-fence.test.ts',
   'test/journal/crash.test.ts',

@@ -11,7 +11,7 @@ import { onTestFinished } from 'vitest'
 import { withLibraries } from '../../../src/base/shell-files.ts'
 import { outputOf } from '../../output-of.ts'
 
-const recorded = (name: string) =>
+export const recorded = (name: string) =>
   readFileSync(join(import.meta.dirname, '..', '..', 'fixtures', 'evnode', 'da', `${name}.json`), 'utf8')
 export interface Blob {
   readonly namespace?: string

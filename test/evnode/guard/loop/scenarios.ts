@@ -1,0 +1,545 @@
+// The way to "may sign", judged by the packets that the guard's rules let pass, by its files and by its signals.
+import { readFileSync, utimesSync } from 'node:fs'
+import { expect } from 'vitest'
+import { varintField } from '../../../../src/evnode/wire.ts'
+import { headers } from '../fake-da.ts'
+import type { GuardedHost, PacketName } from './guarded-host.ts'
+
+const logFile = 'home/raft/raft-log.db'
+
+// What passes the filter, in the order of `packets`.
+const cutOff: PacketName[] = ['heartbeat', 'noop']
+const abstaining: PacketName[] = [...cutOff, 'fromLeader']
+const standing: PacketName[] = [...cutOff, 'vote', 'preVote', 'fromLeader']
+const levelling: PacketName[] = [...cutOff, 'olderBlock', 'firstBarrier', 'fromLeader']
+const everything: PacketName[] = [
+  ...cutOff,
+  ...([
+    'olderBlock',
+    'firstBarrier',
+    'secondBarrier',
+    'block',
+    'endOfBlock',
+    'vote',
+    'preVote',
+    'fromLeader',
+  ] as const),
+]
+
+interface Past {
+  /** The last block of its Raft log. Nothing in that log shows that Raft has committed it. */
+  readonly logged?: number
+  readonly stored?: number
+  readonly hasRebooted?: boolean
+}
+
+/** The files of a member that has followed a chain. */
+async function hasFollowed(
+  host: GuardedHost,
+  { logged = 547, stored = logged, hasRebooted = false }: Past = {},
+) {
+  await host.node.append('noop', 'barrier', 'barrier', logged - 1, 'barrier', 'barrier', logged)
+  host.node.replicate()
+  host.node.stored = stored
+  host.write('stored', stored)
+  host.write('lib/guard/checkpoint', stored)
+  if (!hasRebooted) for (const file of ['booted', 'compared']) host.write(`run/guard/${file}`)
+}
+
+/** systemd starts the member, which follows until the guard has let it join the others. */
+async function start(host: GuardedHost) {
+  expect(await host.verb('before')).toMatchObject({ code: 0 })
+  await host.startMember()
+  host.log('starting follower operations\nsyncer started')
+  host.node.role = 'follower'
+  await host.watch()
+  await host.later(1)
+  for (let k = 0; k < 5 && !host.passing.includes('fromLeader'); k++) await host.rounds(1)
+  await host.later(1)
+}
+
+async function follows(host: GuardedHost, past?: Past) {
+  await hasFollowed(host, past)
+  await start(host)
+}
+
+async function leads(host: GuardedHost) {
+  await follows(host)
+  await host.elect()
+  await host.rounds(1)
+  expectAllowed(host)
+}
+
+/** A leader whose store lacks the last block of its log. */
+async function leadsStale(host: GuardedHost) {
+  await follows(host, { stored: 546 })
+  await host.elect()
+  await host.rounds(2)
+  expectHeld(host, levelling)
+}
+
+function expectAllowed(host: GuardedHost) {
+  expect(host.passing).toEqual(everything)
+  expect([host.has('run/guard/allowed'), host.guardCode]).toEqual([true, null])
+}
+
+function expectHeld(host: GuardedHost, passing: readonly PacketName[]) {
+  expect([...host.leaked]).toEqual([])
+  expect(host.passing).toEqual(passing)
+  expect([host.has('run/guard/allowed'), host.guardCode]).toEqual([false, null])
+}
+
+async function expectEnded(host: GuardedHost, signal: string, why: string) {
+  await host.toTheEnd()
+  expect([host.guardCode, await host.signalOfGuard()]).toEqual([0, signal])
+  expect(host.read('said')).toContain(why)
+  expect([...host.leaked]).toEqual([])
+}
+
+async function expectRefusal(host: GuardedHost, why: string) {
+  expect(await host.verb('before')).toMatchObject({ code: 1, stderr: expect.stringContaining(why) })
+}
+
+/** The member stays out of elections for this reason. If it wins one anyway, it is held. */
+async function expectDoubt(host: GuardedHost, doubt: string) {
+  expect([host.absence, host.passing]).toEqual([doubt, abstaining])
+  await host.elect()
+  await host.rounds(2)
+  expectHeld(host, levelling)
+}
+
+const electionsStarted = ({ node }: GuardedHost) =>
+  node.peers.map(({ requests }) => requests.filter(({ type }) => type === 'timeoutNow').length)
+
+const scenario = (says: string, run: (host: GuardedHost) => Promise<void>) => ({ says, run })
+
+export const scenarios = {
+  level: scenario('a member starts behind the filter, stands, and signs as a level leader', async (host) => {
+    await hasFollowed(host)
+    expect(await host.verb('before')).toMatchObject({ code: 0 })
+    expect(host.passing).toEqual(cutOff)
+    await host.startMember()
+    await host.watch()
+    expectHeld(host, cutOff)
+    host.log('syncer started')
+    host.node.role = 'follower'
+    await host.rounds(4)
+    expectHeld(host, standing)
+    await host.elect()
+    await host.rounds(1)
+    expectAllowed(host)
+    // The next start needs the term to know what this leader may have executed.
+    expect([host.read('run/guard/led'), host.read('lib/guard/led')]).toEqual(['ccc9', 'ccc9'])
+    await host.node.takeBlock()
+    await host.later(1)
+    await host.later(1)
+    expectAllowed(host)
+    expect([host.read('lib/guard/checkpoint'), await host.signalOfGuard()]).toEqual(['548', null])
+  }),
+
+  newCluster: scenario(
+    'a member of a new cluster stands at once, and signs when it is elected',
+    async (host) => {
+      host.node.stored = 547
+      expect(await host.verb('before')).toMatchObject({ code: 0 })
+      expect(host.passing).toEqual(standing)
+      await host.startMember()
+      await host.watch()
+      await host.elect()
+      await host.rounds(1)
+      expectAllowed(host)
+    },
+  ),
+
+  stale: scenario(
+    'a leader with a stale store is held, and ended once a quorum has its log',
+    async (host) => {
+      await leadsStale(host)
+      await host.later(4)
+      await host.rounds(1)
+      expectHeld(host, levelling)
+      expect([host.read('said'), host.has('run/guard/committed')]).toEqual(['', false])
+      host.node.replicate()
+      await expectEnded(host, 'SIGTERM', 'leads with block 546 in its store and block 547 in its Raft log')
+      expect(host.read('run/guard/committed')).toBe('307 ccc8')
+      expect(electionsStarted(host).toSorted()).toEqual([0, 1])
+    },
+  ),
+
+  catchesUp: scenario(
+    'a stale leader that has caught up signs as soon as its store and its Raft port answer',
+    async (host) => {
+      await leadsStale(host)
+      Object.assign(host.node, { stored: 547, storeAnswers: false })
+      await host.later(1)
+      expectHeld(host, levelling)
+      host.node.storeAnswers = true
+      host.node.raft.answers = false
+      await host.rounds(1)
+      expectHeld(host, levelling)
+      host.node.raft.answers = true
+      await host.rounds(1)
+      expectAllowed(host)
+    },
+  ),
+
+  lateBlock: scenario(
+    'a block that came just before the election counts, whatever the time of its file',
+    async (host) => {
+      await follows(host)
+      await host.node.append('barrier', 'barrier', 548)
+      await host.elect()
+      utimesSync(host.path(logFile), 0, 0)
+      await host.rounds(2)
+      expectHeld(host, levelling)
+    },
+  ),
+
+  snapshot: scenario("a block in Raft's snapshot counts like one in its log", async (host) => {
+    await follows(host)
+    host.write('home/raft/snapshots/200-900-1/state.bin', varintField(1, 600))
+    await host.elect()
+    await expectEnded(host, 'SIGTERM', 'block 547 in its store and block 600 in its Raft log')
+  }),
+
+  otherTerm: scenario(
+    'a leader is held while its log lacks its term, or its store does not answer',
+    async (host) => {
+      await follows(host)
+      await host.elect()
+      // It has won again, and the entries of that term are not in the file yet.
+      host.node.raft.term += 2
+      await host.rounds(2)
+      expectHeld(host, abstaining)
+      await host.node.append('noop', 'barrier')
+      host.node.storeAnswers = false
+      await host.rounds(1)
+      expectHeld(host, abstaining)
+      host.node.storeAnswers = true
+      await host.rounds(1)
+      expectAllowed(host)
+    },
+  ),
+
+  deposed: scenario(
+    'a leader that loses the lead while the guard reads its store is not allowed',
+    async (host) => {
+      await follows(host)
+      for (const role of ['follower', 'garbled', 'closed'] as const) {
+        await host.elect()
+        let previous = ''
+        host.node.onAsked = (path) => {
+          if (previous.endsWith('/GetState')) host.node.role = role
+          previous = path
+        }
+        await host.rounds(1)
+        expect([host.node.role, [...host.leaked], host.guardCode]).toEqual([role, [], null])
+      }
+    },
+  ),
+
+  unreadableLog: scenario(
+    'a member whose log cannot be read does not stand, and is ended as the leader',
+    async (host) => {
+      await follows(host)
+      await host.elect()
+      host.write(logFile, readFileSync(host.path(logFile)).subarray(0, 4 * 4_096))
+      host.node.role = 'follower'
+      await host.later(1)
+      expect([host.absence, host.passing]).toEqual(['log-unread', abstaining])
+      host.node.role = 'leader'
+      await host.rounds(1)
+      expectHeld(host, abstaining)
+      await host.later(20)
+      await expectEnded(host, 'SIGTERM', 'its Raft log does not show that')
+      expect(await host.verb('before')).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('its Raft log cannot be read'),
+      })
+      expect([host.has('run/guard/doubt'), host.passing]).toEqual([true, cutOff])
+    },
+  ),
+
+  changingLog: scenario('a log that changes while it is read allows nothing', async (host) => {
+    await follows(host)
+    host.fake('dd')
+    host.node.onAsked = (path) => (path === '/log-is-read' ? host.node.append('noop') : undefined)
+    await host.elect()
+    await host.rounds(2)
+    expectHeld(host, abstaining)
+    host.node.onAsked = () => {}
+    await host.rounds(1)
+    expectAllowed(host)
+  }),
+
+  notLeading: scenario(
+    "an elected member signs only when this process has started its leader's part",
+    async (host) => {
+      host.write('journal/0', 'starting leader operations')
+      await follows(host)
+      await host.elect({ leads: false })
+      await host.rounds(2)
+      expectHeld(host, levelling)
+      host.log('starting leader operations')
+      await host.rounds(1)
+      expectAllowed(host)
+    },
+  ),
+
+  restored: scenario(
+    'a member that is restored below its checkpoint does not sign, also after the next start',
+    async (host) => {
+      await hasFollowed(host)
+      host.write('lib/guard/checkpoint', 600)
+      await start(host)
+      // The guard has lowered the checkpoint to the store's height by now.
+      expect([host.absence, host.read('lib/guard/checkpoint')]).toEqual(['gone-back', '547'])
+      await host.stopGuard()
+      host.delete('run/guard')
+      await start(host)
+      await expectDoubt(host, 'gone-back')
+      await host.later(4)
+      await expectEnded(host, 'SIGTERM', 'may not sign (gone-back)')
+    },
+  ),
+
+  shortLog: scenario('a member whose log ends below its store does not sign', async (host) => {
+    await hasFollowed(host)
+    host.node.stored = 550
+    await start(host)
+    await expectDoubt(host, 'gone-back')
+  }),
+
+  daUnread: scenario('after a boot a member signs only when DA has shown no higher block', async (host) => {
+    host.node.onDa = null
+    await follows(host, { logged: 5, hasRebooted: true })
+    expect([host.absence, host.passing]).toEqual(['da-unread', abstaining])
+    host.node.onDa = headers
+    await host.later(3)
+    await host.later(1)
+    expect(host.passing).toEqual(standing)
+    await host.elect()
+    await host.rounds(1)
+    expectAllowed(host)
+  }),
+
+  daHigher: scenario(
+    'a member that is restored with its whole machine learns from DA that it went back',
+    async (host) => {
+      host.node.onDa = headers
+      await follows(host, { logged: 4, hasRebooted: true })
+      expect(host.read('run/guard/on-da')).toBe('5')
+      await expectDoubt(host, 'gone-back')
+    },
+  ),
+
+  running: scenario('a running chain stands for DA, and old blocks do not', async (host) => {
+    host.node.onDa = null
+    await follows(host, { hasRebooted: true })
+    await host.node.takeBlock()
+    await host.later(1)
+    await host.later(1)
+    expect([host.has('run/guard/compared'), host.passing]).toEqual([false, abstaining])
+    host.node.hasNewBlock = true
+    await host.node.takeBlock()
+    await host.later(1)
+    expect([host.has('run/guard/compared'), host.passing]).toEqual([true, standing])
+  }),
+
+  stateInDoubt: scenario(
+    'a member whose state cannot be checked signs only after it has followed two blocks',
+    async (host) => {
+      await hasFollowed(host, { hasRebooted: true })
+      host.delete('stored')
+      await start(host)
+      await expectDoubt(host, 'state-in-doubt')
+      Object.assign(host.node, { role: 'follower', hasNewBlock: true })
+      await host.node.takeBlock()
+      await host.later(1)
+      await host.later(1)
+      expect([host.absence, host.read('lib/guard/checkpoint')]).toEqual(['state-in-doubt', '547'])
+      await host.node.takeBlock()
+      await host.later(1)
+      await host.later(1)
+      expect(host.passing).toEqual(standing)
+    },
+  ),
+
+  powerCut: scenario(
+    'after a power cut the store goes back to its checkpoint, or the member does not start',
+    async (host) => {
+      await hasFollowed(host, { hasRebooted: true })
+      host.write('lib/guard/checkpoint', 545)
+      host.write('rollback-fails')
+      await expectRefusal(host, 'cannot go back')
+      host.delete('rollback-fails')
+      expect(await host.verb('before')).toMatchObject({ code: 0 })
+      expect([host.read('stored'), host.read('lib/guard/rolled-back-from')]).toEqual(['545', '547'])
+    },
+  ),
+
+  nextStart: scenario(
+    "a leader's next process is held again, and gives up what that leader may have executed",
+    async (host) => {
+      await leads(host)
+      await host.node.append('barrier')
+      expect(await host.signalOfGuard()).toBe(null)
+      await host.toTheEnd()
+      expect([host.guardCode, electionsStarted(host).toSorted()]).toEqual([0, [0, 1]])
+      host.delete('calls')
+      expect(await host.verb('before')).toMatchObject({ code: 0 })
+      expect(host.read('calls')).toMatch(/^systemctl stop evha-guard-.*-restore /ms)
+      expect([host.passing, host.has('run/guard/allowed'), host.read('stored')]).toEqual([
+        cutOff,
+        false,
+        '546',
+      ])
+    },
+  ),
+
+  lostLead: scenario(
+    'a leader that loses the lead is held again, and judged anew in its next term',
+    async (host) => {
+      await leads(host)
+      host.node.role = 'follower'
+      host.node.raft.term += 1
+      await host.node.append('noop', 'barrier', 'barrier', 548)
+      host.leaked.clear()
+      await host.rounds(1)
+      expect([[...host.leaked], host.has('run/guard/allowed')]).toEqual([[], false])
+      await host.elect()
+      await host.rounds(2)
+      expectHeld(host, levelling)
+    },
+  ),
+
+  handOver: scenario('a leader is held before its successor stands', async (host) => {
+    await leads(host)
+    const [, successor] = host.node.peers
+    let passingThen: readonly PacketName[] = []
+    successor.onRequest = ({ type }) => {
+      if (type === 'timeoutNow') passingThen = host.passing
+    }
+    host.write('run/guard/successor', `${successor.host}/${successor.port}`)
+    await host.rounds(2)
+    expect([electionsStarted(host), passingThen]).toEqual([[0, 1], standing])
+    expect([host.has('run/guard/allowed'), host.has('run/guard/successor')]).toEqual([false, false])
+  }),
+
+  leak: scenario(
+    'a member that signs behind the filter is killed, and does not start again',
+    async (host) => {
+      await follows(host)
+      await host.elect()
+      await host.node.takeBlock()
+      // The log of such a leader never rests.
+      host.fake('dd')
+      host.node.onAsked = (path) => (path === '/log-is-read' ? host.node.takeBlock() : undefined)
+      await host.rounds(1)
+      host.node.onAsked = () => {}
+      expect(host.guardCode).toBe(0)
+      await expectEnded(host, 'SIGKILL', 'while its guard forbade that')
+      expect(host.has('run/guard/leaked')).toBe(true)
+      host.delete('run/guard')
+      await expectRefusal(host, 'it has signed a block while its guard forbade that')
+    },
+  ),
+
+  proving: scenario(
+    "a level leader is held for a build's trial, behind each filter in turn",
+    async (host) => {
+      await follows(host)
+      host.write('run/guard/prove', host.uptime + 60)
+      await host.elect()
+      await host.rounds(1)
+      expectHeld(host, abstaining)
+      await host.later(2)
+      expectHeld(host, levelling)
+      await host.node.append('barrier')
+      await host.rounds(1)
+      await host.later(2)
+      await expectEnded(host, 'SIGKILL', 'has held this leader back')
+      expect(host.read('run/guard/proof')).toBe('held')
+    },
+  ),
+
+  lostFilter: scenario('rules that a firewall has flushed are back within ten seconds', async (host) => {
+    await follows(host)
+    host.flushTables()
+    await host.later(10)
+    expect(host.passing).toEqual(standing)
+  }),
+
+  lostDefaultFilter: scenario('without the legacy tables they are back in the next second', async (host) => {
+    host.write('no-legacy')
+    await follows(host)
+    host.flushTables()
+    await host.later(1)
+    expect(host.passing).toEqual(standing)
+  }),
+
+  iptablesFails: scenario(
+    'when iptables fails, the guard exits with a failure, and the member does not start',
+    async (host) => {
+      await follows(host)
+      host.write('restore-fails')
+      await host.later(10)
+      expect(host.guardCode).toBe(1)
+      // A new guard loads its rules in its first round.
+      await host.watch()
+      expect(host.guardCode).toBe(1)
+      expect(await host.verb('try')).toMatchObject({ code: 1 })
+      await expectRefusal(host, "iptables did not take the guard's rule")
+    },
+  ),
+
+  guardEnds: scenario(
+    'without its guard a held leader stays held, and a removed guard leaves no rule',
+    async (host) => {
+      await leadsStale(host)
+      await host.stopGuard()
+      expect(await host.verb('after')).toMatchObject({ code: 0 })
+      expectHeld(host, abstaining)
+      expect(await host.verb('try')).toMatchObject({ code: 0 })
+      await host.watch()
+      await host.rounds(1)
+      expectHeld(host, levelling)
+      await host.stopGuard()
+      host.delete(host.dropIn)
+      expect(await host.verb('after')).toMatchObject({ code: 0 })
+      expect(host.passing).toEqual(everything)
+    },
+  ),
+
+  guardRestarts: scenario('a leader that signs goes on while its guard is restarted', async (host) => {
+    await leads(host)
+    await host.node.takeBlock()
+    await host.stopGuard()
+    expect(await host.verb('after')).toMatchObject({ code: 0 })
+    expect(host.passing).toEqual(expect.arrayContaining(['secondBarrier', 'block']))
+    await host.watch()
+    expectAllowed(host)
+    expect(host.has('run/guard/held')).toBe(false)
+  }),
+
+  installedLate: scenario('a guard that is installed beside a working leader lets it go on', async (host) => {
+    await hasFollowed(host, { hasRebooted: true })
+    await host.startMember()
+    await host.elect()
+    await host.node.takeBlock()
+    await host.watch()
+    expect(host.passing).toEqual(abstaining)
+    await host.rounds(1)
+    expectAllowed(host)
+    expect(await host.signalOfGuard()).toBe(null)
+  }),
+
+  single: scenario('the single sequencer and the full node of a recovery get no filter', async (host) => {
+    await hasFollowed(host)
+    host.write('lib/permits/single')
+    expect([(await host.verb('before')).code, host.passing]).toEqual([0, everything])
+    host.delete('lib/permits/single')
+    host.write(`${host.dropIn.replace(/[^/]*$/, '')}93-evha-recover.conf`, '--evnode.node.aggregator=false')
+    expect([(await host.verb('before')).code, host.passing]).toEqual([0, everything])
+  }),
+}
