@@ -1,5 +1,6 @@
 import { EvhaError } from '../../base/errors.ts'
 import { offlineHeight } from '../../chain/offline-height.ts'
+import { raftLogName } from '../../evnode/store/raft-heights.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
@@ -86,6 +87,25 @@ export const storeUnread = ({ spec: { name } }: Host, why: string): Unseen => ({
   what: `the store of ${name} cannot be read (${why}), and may have a higher block than the others`,
   cure: `find out why the store of ${name} cannot be read`,
 })
+
+/**
+ * A leader's block is in the Raft logs of a majority before it is in any store, so a quorum of these logs must be read.
+ */
+export function raftLogsUnread(
+  { quorum }: Pick<NodesContext, 'quorum'>,
+  answers: readonly NodeAnswers[],
+): Unseen[] {
+  if (answers.filter(({ raftLog }) => raftLog !== null).length >= quorum) return []
+  const unread = answers.filter(({ raftLog }) => raftLog === null).map(({ host }) => host.spec.name)
+  // Silent hosts have their own entry.
+  if (unread.length === 0) return []
+  return [
+    {
+      what: `the Raft logs of ${unread.join(', ')} are missing or cannot be read, and may have a higher block than the stores`,
+      cure: `restore ${raftLogName} in the Raft directory on ${unread.join(', ')}`,
+    },
+  ]
+}
 
 export async function readStopped(
   context: StepContext<MemberFacts>,

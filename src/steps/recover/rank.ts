@@ -4,7 +4,7 @@ import { heightOf } from '../../chain/head.ts'
 import { askStore } from '../../chain/offline-height.ts'
 import { hasFallback, prepareToGoAlone } from '../../check/preflight/starts/last-check.ts'
 import { dropBest, readWhole, stageBestStore, stageLocalStore } from '../../cluster/single/best-store.ts'
-import { type NodeAnswers, readStopped, storeUnread } from '../../cluster/single/ranking.ts'
+import { type NodeAnswers, raftLogsUnread, readStopped, storeUnread } from '../../cluster/single/ranking.ts'
 import { fullNodeOf } from '../../evm/warm-up/place.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
@@ -73,12 +73,15 @@ async function rank(context: RecoverContext, mayEmpty = true): Promise<Ranking> 
   const unread = answers.filter(({ store }) => store === null)
   // With every store read, nobody else can have a higher block.
   const mayLack = answers.length - unread.length < context.nodes.length
+  const members = all.filter(({ host }) => seen.roles[host.spec.name] === 'member')
   const caught = caughtUp(context)
   const { ranked, unseen } = chosenAmong(context, {
     answers,
     all,
     published: published.signed,
-    unseen: mayLack ? [...published.unseen, ...lostSequencer(context, seen, all)] : [],
+    unseen: mayLack
+      ? [...published.unseen, ...lostSequencer(context, seen, all), ...raftLogsUnread(context, members)]
+      : [],
     caught,
     readDa: fact(context, 'stopMembers').readDa,
   })

@@ -31,7 +31,8 @@ export async function restoreRolledBackBlocks(context: RecoverContext, host: Hos
   if (context.dryRun || !(await isUnitUp(context, host))) return
   const had = await heightBeforeRollback(context, host)
   if (had <= ((await heightOf(context, host)) ?? 0)) return
-  const goal = Math.min(had, (await highestInRaftLogOf(context, host)) ?? 0)
+  // The node runs, so its log may be written during the read. The host reads it again for each step towards the goal.
+  const goal = Math.min(had, (await highestInRaftLogOf(context, host)) ?? had)
   context.tell(
     `${name}: its guard has rolled its store back; taking the blocks up to ${goal} from its Raft log`,
   )

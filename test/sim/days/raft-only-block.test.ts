@@ -1,10 +1,11 @@
-// A rollback has stopped the members, and the hosts start the cluster again. Its last block is in Raft logs, and in no store.
+// The members have been stopped, and the last block is, or may be, in Raft logs and in no store.
 
 import { expect } from 'vitest'
 import { takeGuardsOut } from '../guard/take-out.ts'
 import { raftLogFile, raftLogOn } from '../node-disk.ts'
 import { confirm, type Day } from './day.ts'
 import { day } from './days.ts'
+import { atStart, type Part } from './parts.ts'
 
 /** Returns the heights that have two signatures once the cluster runs again. */
 async function restartsWithBlockIn(today: Day, logs: readonly string[], meanwhile = () => {}) {
@@ -43,3 +44,46 @@ day(
     expect(await restartsWithBlockIn(today, ['node-3'], () => today.cutOff('node-3'))).toHaveLength(1)
   },
 )
+
+const unread = 'the Raft log of node-2 cannot be read'
+const spoil = (today: Day) => today.host('node-2').files.write(raftLogFile(today.host('node-2')), 'no log')
+
+async function replacesWith(today: Day, stopMembers: Part): Promise<string> {
+  today.names(1, 2, 3)
+  await today.migrated()
+  today.names(1, 2, 3, 4, 5)
+  const { code, said } = await today.type(`replace RUNBOOK ${confirm('replace')}`, { stopMembers })
+  expect(code).toBe(1)
+  return said
+}
+
+day('replace stops no member while a Raft log cannot be read', { hosts: 5 }, async (today) => {
+  let started = ''
+  const spoils = atStart(() => {
+    started ||= today.invocationOn('node-1')
+    spoil(today)
+  })
+  expect(await replacesWith(today, spoils)).toContain(unread)
+  expect(today.invocationOn('node-1')).toBe(started)
+})
+
+day('replace keeps the old members when a stopped Raft log cannot be read', { hosts: 5 }, async (today) => {
+  const { files } = today.host('node-2')
+  const path = raftLogFile(today.host('node-2'))
+  let whole = ''
+  const onceStopped = (): void => {
+    whole = files.read(path) ?? ''
+    if (today.isUp('node-2')) today.sim.timeline.in(1, onceStopped)
+    else spoil(today)
+  }
+  // The simulated node cannot start on a damaged log, so it gets its own back.
+  const spoils: Part = (real) => ({
+    apply: (context) => {
+      onceStopped()
+      return real.apply(context).finally(() => files.write(path, whole))
+    },
+  })
+  expect(await replacesWith(today, spoils)).toContain(unread)
+  expect(await today.nextBlock()).toBe('the cluster')
+  expect(today.isUp('node-4')).toBe(false)
+})

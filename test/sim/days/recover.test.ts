@@ -1,5 +1,6 @@
 // The source of a migration is lost before the commit, or the quorum of a cluster. Each day types the commands that evha prints.
 import { expect } from 'vitest'
+import { raftLogFile } from '../node-disk.ts'
 import { confirm, type Day, toFinishGate, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
 
@@ -110,3 +111,14 @@ day(
     expect(await today.nextBlock()).toBe('node-3 alone')
   },
 )
+
+day('a survivor whose Raft log cannot be read continues only after the gate unseen', async (today) => {
+  await leavesThirdBehind(today)
+  for (const name of others) await today.does(name, `systemctl stop ${unit}`)
+  today.host('node-3').files.write(raftLogFile(today.host('node-3')), 'no log')
+  const asked = await today.run(4, withoutOthers)
+  expect(asked.state).toBe('gate.unseen')
+  expect(asked.said).toContain('the Raft logs of node-3 are missing or cannot be read')
+  await today.ends(0, `resume --lost ${others.join()} ${confirm('recover', 'unseen')}`)
+  expect(await today.nextBlock()).toBe('node-3 alone')
+})

@@ -1,14 +1,13 @@
 import {
-  type NodeAnswers,
   type Ranked,
+  raftLogsUnread,
   rankedBy,
   readStopped,
   type Signed,
   signedBy,
   storeUnread,
 } from '../../../cluster/single/ranking.ts'
-import { hostSilent, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
-import { raftLogName } from '../../../evnode/store/raft-heights.ts'
+import { hostSilent, orSilent } from '../../../cluster/single/unseen.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { readDa } from './read-da.ts'
@@ -42,20 +41,4 @@ export async function rankSigned(context: MigrationContext, daPatienceMs?: numbe
     ...('what' in da ? [da] : []),
   ]
   return rankedBy(context, answers, signed, unseen, facts.stopAll?.readDa ?? null)
-}
-
-/**
- * A leader's block is in the Raft logs of a majority before it is in any store, so a quorum of these logs must be read.
- */
-function raftLogsUnread({ quorum }: MigrationContext, answers: readonly NodeAnswers[]): Unseen[] {
-  if (answers.filter(({ raftLog }) => raftLog !== null).length >= quorum) return []
-  const unread = answers.filter(({ raftLog }) => raftLog === null).map(({ host }) => host.spec.name)
-  // Silent hosts have their own entry.
-  if (unread.length === 0) return []
-  return [
-    {
-      what: `the Raft logs of ${unread.join(', ')} are missing or cannot be read, and may have a higher block than the stores`,
-      cure: `restore ${raftLogName} in the Raft directory on ${unread.join(', ')}`,
-    },
-  ]
 }

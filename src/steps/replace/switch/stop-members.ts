@@ -2,7 +2,7 @@ import { heightOf } from '../../../chain/head.ts'
 import { offlineHeight } from '../../../chain/offline-height.ts'
 import { deadManWasFirst, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { storeTree } from '../../../host/files/tree.ts'
-import { highestInRaftLogOf } from '../../../host/raft-heights.ts'
+import { highestInRaftLogOf, isRaftLogReadable } from '../../../host/raft-heights.ts'
 import { askToStop } from '../../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../../host/systemd/unit-state.ts'
 import { syncStore } from '../../../host/transfer/store.ts'
@@ -30,6 +30,13 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     'right after a block stop all members that stay, check that they have stopped, and read the last block of each store and each Raft log',
     'set their Raft directories aside: none of them can start until the old or the new member list is chosen',
   ],
+  // A member with a damaged log does not start again, and the old cluster may need it.
+  precheck: async (context) => {
+    if (context.dryRun) return
+    await onEach(hostsThat(context, 'stays'), async (host) => {
+      if (!(await isRaftLogReadable(context, host))) throw logUnread(host)
+    })
+  },
   apply: async (context) => {
     const staying = hostsThat(context, 'stays')
     const key = fencingToken(context)
@@ -38,12 +45,12 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     )
     const [stores, logs] = await Promise.all([
       onEach(staying, (host) => offlineHeight(context, host)),
-      onEach(staying, (host) => highestInRaftLogOf(context, host)),
+      onEach(staying, (host) => lastLogged(context, host)),
       // The new Raft logs are empty, so nothing could give back what a power cut takes from these stores.
       onEach(staying, (host) => runOk(context, host, syncStore(storeTree(host.spec)))),
     ])
     const height = Math.max(...Object.values(stores))
-    const ahead = Object.entries(logs).find(([, logged]) => (logged ?? 0) > height)
+    const ahead = Object.entries(logs).find(([, logged]) => logged > height)
     if (ahead !== undefined)
       throw stuck(`block ${ahead[1]} is in the Raft log of ${ahead[0]} and in no store yet`)
     const full = Object.keys(stores).filter((name) => context.dryRun || stores[name] === height)
@@ -73,6 +80,18 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
       : done({ height, full })
   },
   keepsJournal: 'first',
+}
+
+const logUnread = ({ spec: { name } }: Host) =>
+  stuck(
+    `the Raft log of ${name} cannot be read, and may have a block that is in no store; repair that member first`,
+  )
+
+async function lastLogged(context: ReplaceContext, host: Host): Promise<number> {
+  const logged = await highestInRaftLogOf(context, host)
+  // A dry run has stopped no node, so the log may be written meanwhile.
+  if (logged === null && !context.dryRun) throw logUnread(host)
+  return logged ?? Number.NaN
 }
 
 async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promise<void> {
