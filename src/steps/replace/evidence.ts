@@ -8,10 +8,9 @@ import { leadsInWords } from '../../cluster/who-leads.ts'
 import { daTripsToLead, daTripsToStart } from '../../evnode/da.ts'
 import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
-import type { GateEvidence } from '../../step/facts.ts'
 import { stuck } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
-import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
+import { keepRoute, routeNote, routeRows } from '../../traffic/keep-route.ts'
 import { keepPortsLimited } from '../../traffic/member-ports.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { stageListsAgain } from './stage-members.ts'
@@ -55,7 +54,8 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
       fact(context, 'check'),
     )
     const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })
-    const gate: GateEvidence = {
+    const gate: ReplaceFacts['weighReplace'] = {
+      routeStays: routeNote(context),
       digest: boundDigest({
         runbook: context.runbook.digest,
         members: raftMembers(context.runbook),

@@ -2,7 +2,7 @@ import type { FoundCluster } from '../../cluster/found.ts'
 import type { MeshFact } from '../../evm/mesh/facts.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
 import type { GateEvidence, KeptEdits } from '../../step/facts.ts'
-import type { SeenUsers } from '../../traffic/facts.ts'
+import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
 export interface Change {
@@ -23,7 +23,7 @@ export interface ReplaceFacts extends CopyFacts {
   layNew: { readonly laid: readonly string[] }
   copyStore: { readonly bytes: number }
   stageMembers: { readonly stamp: string }
-  weighReplace: GateEvidence
+  weighReplace: GateEvidence & Notes
   /** The epoch in which the dead-man switches were armed. */
   arm: { readonly epoch: number }
   stopMembers: {
