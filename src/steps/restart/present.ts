@@ -1,5 +1,5 @@
 // A restart beside members that are down. Its steps see only the others.
-import type { Step, StepContext } from '../../step/step.ts'
+import { readsOnly, type Step, type StepContext } from '../../step/step.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 
 type Context = StepContext<RestartFacts>
@@ -20,7 +20,8 @@ export function amongPresent<K extends keyof RestartFacts>(
   return {
     ...step,
     plan: (context) => step.plan(present(context)),
-    apply: (context) => step.apply(present(context)),
+    // The run knows a step that changes nothing by this very function.
+    apply: step.apply === readsOnly.apply ? step.apply : (context) => step.apply(present(context)),
     verify: (context, measured) => step.verify(present(context), measured),
     ...(precheck && { precheck: (context: Context) => precheck(present(context)) }),
     ...(changesOnly && { changesOnly: (context: Context) => changesOnly(present(context)) }),

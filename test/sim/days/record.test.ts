@@ -24,6 +24,7 @@ day("an older evha replaces a newer one's guards only when it is told to", async
   expect((await today.ends(3, 'check RUNBOOK --fix --yes')).said).toContain(`install evha ${newer} or later`)
   const { said } = await today.ends(3, `restart RUNBOOK ${confirm('restart')}`)
   expect(said).toContain('--confirm downgrade=CHAIN_ID')
+  expect(said).toContain('changed: nothing')
   expect(onAll(today, guard)).toEqual(guards)
 
   await today.ends(5, `abort ${confirm('downgrade')}`)
