@@ -30,6 +30,7 @@ export function withoutRunbook(stage: Stage<Hosts>): void {
         route: { port: 9090, listen: { port: 9090 }, proxies: [name] },
         hosts: [{ ssh: { host: addressOf('da') } }],
       })
+      expect(readFileSync(hosts.runbook, 'utf8'), 'a member as a full node').not.toContain('/p2p/')
       await onAll(hosts, 'rm -rf /var/lib/evha/proxies')
     }
     expect((await check(hosts)).blockers).toEqual([])

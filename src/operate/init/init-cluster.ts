@@ -106,8 +106,12 @@ export function clusterDraft(
 ): RunbookDraft {
   const [first] = members
   const nodes = members.map((one) => memberNode(one, first))
+  // The members are P2P peers too, and no full nodes.
+  const isMember = (peer: string) =>
+    members.some(({ address, found }) => peer.includes(`/${address}/tcp/${layoutOf(found).p2pPort}/`))
+  const found = { ...first.found, p2pPeers: first.found.p2pPeers.filter((peer) => !isMember(peer)) }
   return {
-    ...draftAround({ options, source: first.at, found: first.found, rttMaxMs }, nodes, true),
+    ...draftAround({ options, source: first.at, found, rttMaxMs }, nodes, true),
     raftPort: first.raftPort,
     cluster: { raftDir: commonRaftDir(members) },
   }
