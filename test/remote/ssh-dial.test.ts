@@ -61,6 +61,15 @@ test.each([
   expect(await running).toMatchObject({ kind: 'unknown', why: 'linkLost' })
 })
 
+test('a connection closes although its host never answers the goodbye', async () => {
+  const { server, remote } = await host({}, {}, { keepaliveIntervalMs: 3_600_000 })
+  await remote.run(echo)
+  server.freeze()
+  expect(
+    await Promise.race([remote.close().then(() => 'closed'), sleep(25_000, 'hangs', { ref: false })]),
+  ).toBe('closed')
+})
+
 test('a busy host keeps its link through ten times the keepalive', async () => {
   const { server, remote } = await host({}, {}, { keepaliveIntervalMs: 50, keepaliveCountMax: 2 })
   await remote.run(echo)

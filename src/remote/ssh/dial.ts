@@ -57,7 +57,7 @@ async function logIn(
   const course: DialProgress = { handshaken: false, agentFailed: false }
   const { connectTimeoutMs, pace } = limits
   const patienceMs = () => pace.patienceMs(connectTimeoutMs)
-  const link = linkOf(client, patienceMs, () => course.verdict?.key ?? '')
+  const link = linkOf(client, sock, patienceMs, () => course.verdict?.key ?? '')
   let timer: NodeJS.Timeout | undefined
   await new Promise<void>((resolve, reject) => {
     // Each stage has its own limit, because a host that has reached it is up.
@@ -101,7 +101,7 @@ async function logIn(
       throw error
     })
     .finally(() => clearTimeout(timer))
-  watchSilence(target, limits, sock, () => client.destroy())
+  watchSilence(target, limits, sock, link.destroy)
   return link
 }
 

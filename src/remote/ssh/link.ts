@@ -59,7 +59,12 @@ export class LinkGone extends Error {
 }
 
 /** The link of a client that is connecting. */
-export function linkOf(client: Client, openTimeoutMs: () => number, hostKey: () => string): Link {
+export function linkOf(
+  client: Client,
+  socket: Duplex,
+  openTimeoutMs: () => number,
+  hostKey: () => string,
+): Link {
   let alive = true
   // A callback on `lost` would keep each channel in memory for as long as the link lives.
   const opening = new Set<(error: Error) => void>()
@@ -128,7 +133,8 @@ export function linkOf(client: Client, openTimeoutMs: () => number, hostKey: () 
         (channel) => channel,
       ),
     end: () => void client.end(),
-    destroy: () => void client.destroy(),
+    // After `end` the client's own `destroy` does nothing.
+    destroy: () => void socket.destroy(),
   }
 }
 
