@@ -13,6 +13,7 @@ import type { LastCheck, Snapshot } from '../../check/snapshot.ts'
 import { judge, lastCheckAfter } from '../../check/verdict.ts'
 import { versionInWords } from '../../evnode/version.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import { withTimeBudget } from '../../remote/time-budget.ts'
 import type { CheckReport } from '../../run/api.ts'
 import { unusableHooks } from '../../run/hooks/hooks.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
@@ -78,8 +79,9 @@ const hookFindings = (runbook: LoadedRunbook): Finding[] =>
 export async function preflight(context: StepContext, stateDir?: string): Promise<Preflight> {
   const { path, chain } = context.runbook
   const last = stateDir === undefined ? undefined : { before: readLastCheck(stateDir, chain) }
+  const limited = withBudgets(context)
   const { next, ...seen } = await afterLogins(context, (reached, logins) =>
-    preflightOn(context, reached, logins, last),
+    preflightOn({ whole: context, limited }, reached, logins, last),
   )
   if (stateDir !== undefined && next !== undefined) keepLastCheck(stateDir, chain, next)
   const pasteable = (one: Finding) => ({ ...one, cure: withRunbook(one.cure, path, stateDir) })
@@ -119,8 +121,9 @@ export async function afterLogins<T>(
   return first !== null && early.size === reached.size ? first : inspect(reached, logins)
 }
 
+/** `limited` has the same hosts with a budget of time, for the questions to a cluster. */
 async function preflightOn(
-  whole: StepContext,
+  { whole, limited }: { readonly whole: StepContext; readonly limited: StepContext },
   loggedIn: ReadonlySet<Host>,
   logins: Promise<readonly Finding[]>,
   last: { readonly before: LastCheck | undefined } | undefined,
@@ -143,7 +146,9 @@ async function preflightOn(
     ? { findings: [], facts: null, rows: null, isCluster: true }
     : await inspect(context)
   if (isCluster) {
-    const snapshot = await snapshotOf(whole, loggedIn, logins, last?.before)
+    const isReached = ({ spec }: Host) => all.some((host) => host.spec === spec)
+    const asked = new Set([...limited.nodes, ...limited.others].filter(isReached))
+    const snapshot = await snapshotOf(limited, asked, logins, last?.before)
     const verdict = judge(snapshot)
     const heights = verdict.roster.seats.map(({ is, height }) => (is === 'in' ? height : null))
     const next = lastCheckAfter(snapshot, heights, last?.before)
@@ -177,6 +182,27 @@ async function preflightOn(
     seen: facts === null || unreached.length > 0 ? null : { context: whole, facts },
     reached: all,
     ...(onDa?.next === undefined ? {} : { next: onDa.next }),
+  }
+}
+
+/** A healthy host answers all questions of one check in a few seconds. */
+const hostBudgetMs = 90_000
+
+function withBudgets(whole: StepContext): StepContext {
+  const limited = new Map(
+    [...whole.nodes, ...whole.others].map((host) => [
+      host,
+      { ...host, remote: withTimeBudget(host.remote, hostBudgetMs) },
+    ]),
+  )
+  const limit = (host: Host) => limited.get(host) ?? host
+  const { source, nodes, peers, others } = whole
+  return {
+    ...whole,
+    source: limit(source),
+    nodes: nodes.map(limit),
+    peers: peers.map(limit),
+    others: others.map(limit),
   }
 }
 
