@@ -59,16 +59,17 @@ export async function commitAlone(
   others: readonly Host[],
   everyMs: number,
 ): Promise<boolean> {
-  // A block that the member has helped to commit is in another member's log, and perhaps in no store yet.
-  const before = await Promise.all(
-    others.map(async (host) => {
-      const logged = await highestInRaftLogOf(context, host, entriesRead)
-      const head = (await heightOf(context, host)) ?? 0
-      // A log that is written meanwhile has a leader, which proposes one block at a time.
-      return logged === null ? head + 1 : Math.max(logged, head)
-    }),
-  )
   const waits = { timeoutMs: electedMs + 2 * everyMs, everyMs: 250, dryRun: true }
+  // A block that the member has helped to commit is in another member's log, and perhaps in no store yet.
+  const lastOf = (host: Host) =>
+    until(context, { ...waits, dryRun: 0 }, async () => {
+      const logged = await highestInRaftLogOf(context, host, entriesRead)
+      const head = await heightOf(context, host)
+      // A log that is written meanwhile has a leader, which proposes one block at a time.
+      return logged !== null ? Math.max(logged, head ?? 0) : head === null ? null : head + 1
+    })
+  const before = (await Promise.all(others.map(lastOf))).filter((height) => height !== null)
+  if (before.length < others.length) return false
   const hasCome = await until(context, waits, async () => {
     const heads = await Promise.all(others.map((host) => heightOf(context, host)))
     return heads.some((head) => (head ?? 0) > Math.max(...before)) || null
