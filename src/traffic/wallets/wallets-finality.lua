@@ -12,11 +12,10 @@ for place, methods in pairs({
     eth_getTransactionByBlockNumberAndIndex eth_getRawTransactionByBlockNumberAndIndex eth_getUncleCountByBlockNumber
     eth_getUncleByBlockNumberAndIndex debug_getRawHeader debug_getRawBlock debug_getRawTransactions debug_getRawReceipts
     debug_traceBlockByNumber trace_block trace_replayBlockTransactions trace_blockOpcodeGas eth_getBlockAccessList
-    eth_getBlockAccessListByBlockNumber eth_getBlockAccessListRaw debug_getRawBlockAccessList debug_executionWitness
-    debug_accountAt debug_accountInfoAt]],
+    eth_getBlockAccessListByBlockNumber eth_getBlockAccessListRaw debug_getRawBlockAccessList]],
   [[eth_getBalance eth_getTransactionCount eth_getCode eth_getAccount eth_getAccountInfo eth_getStorageValues eth_feeHistory
     eth_call eth_callMany eth_estimateGas eth_createAccessList eth_simulateV1 debug_traceCall debug_traceCallMany trace_callMany
-    eth_getMultiProof debug_codeByHash]],
+    eth_getMultiProof]],
   "eth_getStorageAt eth_getProof trace_call trace_rawTransaction",
 }) do
   for method in pairs(set_of(methods)) do blockPlaces[method] = place end
