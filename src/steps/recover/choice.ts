@@ -28,7 +28,7 @@ const otherBranch =
 const wayToRaftLog = (hasQuorum: boolean): Omit<Unseen, 'what'> =>
   hasQuorum
     ? {
-        cure: 'only a Raft log has that block, and this way loses none: `evha abort`, then `evha check RUNBOOK --fix`. That installs the guard, and the members take the blocks from their Raft logs',
+        cure: 'only a Raft log has that block, and this way loses none: `evha abort` starts the members, and their guards make them take the blocks from their Raft logs. Then `evha check RUNBOOK --fix`, which installs a missing guard',
         isOtherWay: true,
       }
     : { cure: 'only a Raft log has that block here, and a lost member may have served it: bring one back' }
