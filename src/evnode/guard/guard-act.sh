@@ -89,7 +89,7 @@ seal() {
   tick 1
   tick "$(seconds_of "${setting[node.scrape_interval]:-1s}")"
   for ((blocks = 0; blocks < sealedMax; blocks++)); do
-    ask_height && before=$stored until=$((now + 2 * $(seconds_of "${setting[node.block_time]:-1s}") + 1)) || return
+    ask_height && before=$stored until=$((now + 2 * $(seconds_of "${setting[node.block_time]:-1s}") + (slowAge > 0 ? stallMax : 1))) || return
     while ask_height && ((stored == before && now <= until)); do tick 0.05 && note status "$now $stored -"; done
     ((stored > before)) && ask /evnode.v1.StoreService/GetBlock "{\"height\":\"$stored\"}" && [[ $answer != *"$emptyData"* ]] || return 0
   done
@@ -98,11 +98,12 @@ seal() {
 # The proxies hold requests from now on. An execution client keeps its pool anyway.
 close_intake() { if [ "$state" = own ]; then holdsUsers=1 && keep_filter && seal; fi; }
 
-# give_lead FITNESS [REASON]: hands over to the fittest peer, if that one has this fitness (survey_peers) and the peers are a quorum.
+# give_lead FITNESS [REASON]: hands over to the best peer that has this fitness (survey_peers), if the peers are a quorum.
 give_lead() {
   survey_at_once ${#peers[@]}
-  (($(grep -c . <<< "$survey") >= quorum)) && [[ $(sort -r <<< "$survey") =~ ^[$1-3]\ [0-9]+\ [0-9]+\ ([^$'\n']+) ]] || return 0
-  echo "${BASH_REMATCH[1]}" > "$volatile/successor"
+  choose_successor $((1 << 62)) "$survey" "$1" 100
+  [ -n "$successor" ] || return 0
+  echo "$successor" > "$volatile/successor"
   [ -z "${2:-}" ] || say "$2"
   hand_over
   tick 1
@@ -116,10 +117,11 @@ hand_over_for_da() {
   holdsUsers=0
 }
 
-# The intake stays closed, because the stop follows in any case.
+# Before a stop the intake stays closed, because the stop follows in any case.
 step_down() {
   close_intake
-  give_lead 0
+  give_lead $((leavesAt > 0))
+  [ -e "$volatile/stops" ] || { holdsUsers=0 leavesAt=0 pausedUntil=0 slowAge=0 && end_da_pause; }
   rm -f "$volatile/stops"
 }
 
@@ -133,12 +135,13 @@ leave() {
   exit 0
 }
 
-# end [SECONDS]: a leader hands over at SIGTERM. A stop by systemd has its own limit.
+# end [SECONDS]: a leader hands over at SIGTERM, but to any peer. A stop by systemd has its own limit.
 end() {
   local until=$((now + ${1:-2}))
   [ "$(timeout 2 systemctl is-active "$unit")" != deactivating ] || return 0
   say "$why The guard ends the process, and systemd starts it again."
-  ((now == until)) || kill -s TERM "$pid"
+  if [ "$role:$hold" = leader:none ] && ((now < until && soundPeers > 0 && soundPeers < voters)); then give_lead 1; fi
+  ((now >= until)) || kill -s TERM "$pid"
   while ((now < until)); do tick 0.1; done
   kill -s KILL "$pid" 2>/dev/null
   leave

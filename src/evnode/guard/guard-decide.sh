@@ -3,7 +3,7 @@
 # Each role has its named conditions first, and then its decision, in which the first match wins.
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
-peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120
+peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 slowMax=60
 # For the node's default DA; read_pace sets them for the member's.
 daBlock=6 finalWait=15 pausedMax=78 submitWait=36
 
@@ -147,12 +147,17 @@ stalls_for_others() { ((waitsForDa)) || ! has_quorum || [ "$da" = bad ]; }
 # No member starts without the KMS, and only a leader can try it. So one other member tries, late, and then stays.
 may_give_up_on_kms() { ((hasProduced && idle > kmsMax + blockWait)) && is_spare; }
 
+# Only another leader shows whether this one is the slow one. A leader under which nothing has changed shows that the fault is shared,
+# so it stays, unless it has a fault of its own.
+is_too_slow() { ((slowAge >= slowMax)) && { ((!wasElectedSlow)) || [ -n "$fault" ]; }; }
+may_leave_slow_lead() { is_spare && ((soundPeers > 0)) && has_budget && ! stalls_for_others; }
+
 # A new leader may be waiting for DA, or this member may be elected in a moment. A guard that compares with DA must reach it.
 may_wait_for_da() { ((hasAnswered && isCompared && !hasProduced && (isLive || logged > 0))) && { [ "$role" != follower ] || ((idle > rest)); }; }
 
 # The same steps as for a stuck leader, within the time that the unit's stop allows. Nobody takes over beside a bare majority.
 as_stopping_leader() {
-  if ((stopsIn <= 0 || idle > rest + 5)) || [ "$da" != ok ]; then choose step_down
+  if ((stopsIn <= 0 || idle > rest + (slowAge > 0 ? stallMax : 5))) || [ "$da" != ok ]; then choose step_down
   elif ((!isDaPaused)); then
     if ((isDaLevel || isDaIdle && stopsIn < 30 || stopsIn < daBlock + 6)); then choose try_pause; fi
   elif followers_have_read || { ((pausedAge >= 4)) && ! has_healthy_successor; }; then choose step_down; fi
@@ -171,6 +176,7 @@ as_leader() {
     if blocks_come; then choose hand_over_for_da "$why"; else choose end_stalled "$why"; fi
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."
+  elif ((!isDaPaused)) && is_too_slow && may_leave_slow_lead; then choose leave_slow_lead
   elif ((isDaPaused)) || is_finality_stuck; then as_stuck_leader
   elif ! makes_no_block || stalls_for_others; then return 0
   elif ((!waitsForKms)) || may_give_up_on_kms; then
@@ -285,17 +291,18 @@ decide_candidacy() {
   fi
 }
 
-# choose_successor TERM SURVEY: sets $successor to the peer that should follow the leader of that term; to '' without a quorum, or
-# when an election has begun. A peer wins only if a quorum has no longer log. One that has read DA comes first, then one that is fit.
+# choose_successor TERM SURVEY [FITNESS [SLACK]]: sets $successor to the peer that should follow the leader of that term, for whatever reason;
+# to '' without a quorum or such a fit peer, or when an election has begun. A peer wins only if a quorum has no longer log; a leader that runs
+# still sends it SLACK entries. A fit peer without a fault comes first, and among those the one that has read most of DA.
 choose_successor() {
-  local isFit index itsTerm port other backers score best=0
+  local isFit index itsTerm port isSound other backers score best=0
   successor=
-  while read -r isFit index itsTerm port; do
+  while read -r isFit index itsTerm port isSound; do
     [ -n "$port" ] || continue
     ((itsTerm <= $1)) || { successor='' && return; }
     backers=0
-    while read -r _ other _; do [ -z "$other" ] || backers=$((backers + (other <= index))); done <<< "$2"
-    score=$((100 * isFit + backers))
-    ((backers < quorum || score <= best)) || successor=$port best=$score
+    while read -r _ other _; do [ -z "$other" ] || backers=$((backers + (other <= index + ${4:-0}))); done <<< "$2"
+    score=$((1000 * (isFit && isSound) + 100 * isFit + backers))
+    ((backers < quorum || isFit < ${3:-0} || score <= best)) || successor=$port best=$score
   done <<< "$2"
 }

@@ -38,6 +38,8 @@ initial_facts() {
   isLive=0          # it has stored a block that was made in its lifetime
   isCalm=0          # it does so now
   listens=0         # it takes blocks from Raft
+  slowAge=0         # for how long blocks have come at less than two thirds of their usual pace
+  wasElectedSlow=0  # they did so before it led, and have done so since
   isLogged=0        # its journal has lines of level info
 
   # The term in which it leads
@@ -48,9 +50,10 @@ initial_facts() {
   hasProduced=0     # it has stored a block as the leader
 
   # What it needs
-  disk=unknown      # ok, bad or unknown
-  client=unknown    # the same of its execution client
+  disk=unknown      # ok, bad, unknown or slow
+  client=unknown    # ok, bad or unknown, of its execution client
   da=unknown        # the same of its DA node, or cannot-submit
+  fault=''          # what would keep it from serving as the leader, although it follows: da, disk or pace
   unsentAge=0       # for how long no waiting block has reached DA
   aloneWithoutDa=0  # for how long only this member has been without DA
   waitsForDa=0      # the node pauses, because too many blocks are not on DA
@@ -89,7 +92,8 @@ initial_facts() {
   # Its peers
   voters=0          # those that vote
   fitPeers=0        # those of them that could lead
-  finalPeers=0      # those of these that have read DA
+  soundPeers=0      # those of these without a fault
+  finalPeers=0      # fit ones that have read DA
   readPeers=0       # those of these that have read all of it
   shorterPeers=0    # fit ones whose logs are shorter than its own
   quorumAge=0       # for how long it has been connected with a quorum
@@ -102,7 +106,7 @@ initial_facts() {
   isStateInDoubt=0  # its application's state could not be checked
   isProving=0       # evha tries the filter on this build
   hasSuccessor=0    # evha has named the next leader
-  isStopping=0      # a stop of its unit waits for the guard
+  isStopping=0      # a stop of its unit waits for the guard, or it leaves the lead as too slow
   stopsIn=0         # the time that is left to prepare it
   stalls=0          # restarts that did not help
   failures=0        # starts that stored no block, with this one

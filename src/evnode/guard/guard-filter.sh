@@ -4,6 +4,7 @@
 #   hold       all: no barrier and no block leaves. level: the same for the term $heldTerm from $heldIndex on. none
 #   abstains   no request for a vote leaves; the member still votes
 #   isUnfit    other guards learn that this member should not get the lead
+#   fault      unless it is empty, other guards learn that this member ranks last
 #   hasReadDa  other guards learn that its DA-included height rises
 #   hasReadAll other guards learn that it has read all that is submitted
 #   holdsUsers the proxies' check of this member fails, so they hold requests
@@ -45,6 +46,7 @@ incoming_rules() {
   ((!isCutOff)) || rule "! -i lo -d $raftHost --dport $raftPort --tcp-flags PSH PSH $reset"
   # The last packet of any request with a block is longer, so no transaction can set this off.
   ((!isUnfit)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $fitQuestion $reset"
+  [ -z "$fault" ] || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $soundQuestion $reset"
   ((hasReadDa)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $finalQuestion $reset"
   ((hasReadAll)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $readQuestion $reset"
   # A proxy asks the node's RPC, or its forwarder (src/traffic/route-units.ts).

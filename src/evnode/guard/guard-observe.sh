@@ -7,6 +7,7 @@
 . guard-compare.sh
 . guard-finality.sh
 . guard-access.sh
+. guard-pace.sh
 
 declare -A jobPid jobAt since
 
@@ -40,8 +41,12 @@ has_logged() { grep -qE "$1" < <(journal -q -o cat -n "$2" "${@:3}" "_SYSTEMD_IN
 
 # It writes no file, because copies of the store are compared file by file.
 probe_disk() {
-  local dirs=("$raftDir/." "$home/data/.")
-  if touch -c -a -- "${dirs[@]}" && sync -d -- "${dirs[@]}" && ! stat -f -c %a -- "${dirs[@]}" | grep -qx 0; then note disk ok; else note disk bad; fi
+  local dirs=("$raftDir/." "$home/data/.") began ended
+  read -r began _ < /proc/uptime
+  touch -c -a -- "${dirs[@]}" && sync -d -- "${dirs[@]}" && ! stat -f -c %a -- "${dirs[@]}" | grep -qx 0 || { note disk bad; return; }
+  read -r ended _ < /proc/uptime
+  # In hundredths of a second. A block needs three syncs.
+  if ((10#${ended/./} - 10#${began/./} < 30)); then note disk ok; else note disk slow; fi
 }
 
 # Any answer will do. curl exits 7, 28, 52 or 56 without one.
@@ -70,6 +75,7 @@ observe_store() {
   ((before == 0)) || listens=1 rises=$((rises + 1))
   if ((hasProduced)) || { ((before > 0)) && [[ $blockTime > $beganTime ]]; }; then isLive=1; fi
   ((stored <= highest && !isLive)) || highest=$stored
+  observe_pace
 }
 
 observe_log() {
@@ -106,15 +112,18 @@ observe_term() {
 }
 
 observe_peers() {
-  local isFit index ownIndex=${lastEntry%% *}
+  local isFit index isSound ownIndex=${lastEntry%% *} soundFinal=0 soundRead=0
   every $((idle > 60 ? 5 : 2)) probe_peers
-  voters=0 fitPeers=0 finalPeers=0 readPeers=0 shorterPeers=0
+  voters=0 fitPeers=0 soundPeers=0 finalPeers=0 readPeers=0 shorterPeers=0
   [ -e "$volatile/peers" ] || return 0
-  while read -r isFit index _; do
+  while read -r isFit index _ _ isSound; do
     # While blocks come, a peer with a much shorter log is one that the leader does not reach.
-    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && ((voters++, fitPeers += isFit > 0, finalPeers += isFit > 1, readPeers += isFit > 2))
+    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && ((voters++, fitPeers += isFit > 0, finalPeers += isFit > 1, readPeers += isFit > 2,
+      soundPeers += isSound && isFit > 0, soundFinal += isSound && isFit > 1, soundRead += isSound && isFit > 2))
     shorterPeers=$((shorterPeers + (isFit && index < ${ownIndex:-0})))
   done < "$volatile/peers"
+  # A hand-over waits for a sound peer that reads DA, although one with a fault has read all first.
+  ((soundFinal == 0)) || readPeers=$soundRead
   printf -v number '%(%s)T' -1
   isTurn=$((number / 2 % (4 * (${#peers[@]} + 1)) == 4 * rank))
 }
@@ -122,12 +131,13 @@ observe_peers() {
 observe_needs() {
   local need pause=10
   [ "$hold" != none ] || ((idle < 2)) || pause=2
-  ((idle < 2)) && [ "$disk" != bad ] || every "$pause" probe_disk
+  ((idle < 2 && slowAge < 10)) && [[ $disk != bad && $disk != slow ]] || every "$pause" probe_disk
   [ "$state" = own ] || every $((idle == 1 || idle == 2 ? 1 : pause)) probe_client
   # A pause also refuses the guard where the node runs as root.
-  [[ -e /run/$pauseName || -e /run/$pauseName-stop ]] || every 10 probe_da
+  [[ -e /run/$pauseName || -e /run/$pauseName-stop ]] || { every 10 probe_da; [ "$da" != ok ] || every 60 probe_account; }
   for need in disk client da; do { read -r "${need?}" < "$volatile/$need"; } 2>/dev/null; done
   if is_running probe_disk && ((now - ${jobAt[probe_disk]:-0} > 4)); then disk=bad; fi
+  observe_fault
 }
 
 # Only a line of its log shows that the node listens to Raft. Without such lines a member that lacks blocks sits out its wait for peers.
@@ -186,9 +196,9 @@ observe_each_second() {
   [[ $hold != none || $disk$client$da != *bad* && $da != cannot-submit ]] || isCalm=0
   ((!isCalm || wasCalm)) || { hasFollowerRpc=0 && lasts aloneWithoutDa 0; }
   if ((!isCalm)); then observe_trouble
-  elif is_finality_late || ((isDaPaused || isStopping)); then observe_log_and_peers
+  elif is_finality_late || ((isDaPaused || isStopping || 2 * slowAge >= slowMax)); then observe_log_and_peers
   else
-    voters=0 fitPeers=0 finalPeers=0 readPeers=0
+    voters=0 fitPeers=0 soundPeers=0 finalPeers=0 readPeers=0
     [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"
   fi
   exists isCompared compared
@@ -213,6 +223,7 @@ observe() {
   case $role in leader) lasts roleAge 1 ;; follower) lasts roleAge 0 ;; esac
   exists hasSuccessor successor
   number_in "$volatile/stops"
+  ((number > 0)) || number=$leavesAt
   isStopping=$((number > 0)) stopsIn=$((number - now))
   lasts quorumAge $((votes && !isCutOff && voters + 1 >= quorum))
   lasts ledAge "$hadLeader"
@@ -232,4 +243,5 @@ begin_observing() {
   number_in "$volatile/stalls" && stalls=$number
   number_in "$volatile/failures" && failures=$number
   begin_finality
+  begin_pace
 }

@@ -4,6 +4,8 @@
 # The filter of a member that should not lead refuses a request with any of these senders. One whose included height is late
 # refuses the last two, and one that has not read all that is submitted refuses the last.
 fitQuestion=evha-fit finalQuestion=evha-fit-da readQuestion=evha-fit-da-all
+# That of a member with a lasting fault refuses this one.
+soundQuestion=evha-sound
 packedNumber='([0-7].|cc..|cd....|ce.{8}|cf.{16})'
 
 # packed NUMBER: prints its msgpack in hex.
@@ -50,14 +52,16 @@ lead_own_member() { ask_raft "$raftHost/$raftPort" && raft_request "$raftHost/$r
 # start_election PORT: that member stands at once, and the others vote although they know a leader.
 start_election() { raft_request "$1" 3 evha-guard; }
 
-# Prints `IS_FIT LAST_INDEX TERM PORT` for each peer, as the answers come. IS_FIT counts the questions that the peer does not refuse.
+# Prints `IS_FIT LAST_INDEX TERM PORT IS_SOUND` for each peer, as the answers come. IS_FIT counts the first three questions that it does not refuse.
 survey_peers() {
-  local peer isFit began=$SECONDS questions=(evha-guard "$fitQuestion" "$finalQuestion" "$readQuestion")
+  local peer isFit isSound=0 began=$SECONDS questions=(evha-guard "$fitQuestion" "$finalQuestion" "$readQuestion")
   for peer in "${peers[@]}"; do
     for isFit in 3 2 1 0; do
       # A refusal comes at once. A peer that has kept silent gets only the last question.
       ((isFit == 0 || SECONDS - began < 2)) || continue
-      if ask_raft "$peer" "${questions[isFit]}"; then echo "$isFit $itsLastIndex $itsTerm $peer" && break; fi
+      ask_raft "$peer" "${questions[isFit]}" || continue
+      if ((isFit > 0)) && ask_raft "$peer" "$soundQuestion"; then isSound=1; fi
+      echo "$isFit $itsLastIndex $itsTerm $peer $isSound" && break
     done &
   done
   wait

@@ -31,14 +31,14 @@ list_settings() {
     sub(/^--((evnode|rollkit)[.])?/, "") { if (sub(/=/, " ")) print; else print key = $0, "true" }' <(print_config) isFlag=1 -
 }
 
-# Whole seconds of a duration of Go, rounded up; a day at most.
+# seconds_of DURATION [PARTS]: whole seconds of a duration of Go, or such parts of a second, rounded up; a day at most.
 seconds_of() {
-  TEXT=$1 awk 'BEGIN {
+  TEXT=$1 awk -v parts="${2:-1}" 'BEGIN {
     for (text = ENVIRON["TEXT"]; match(text, /^[0-9.]+[a-z]+/); text = substr(text, RLENGTH + 1)) {
       part = substr(text, 1, RLENGTH)
       sum += (part + 0) * (part ~ /h$/ ? 3600 : part ~ /m$/ ? 60 : part ~ /[0-9.]s$/ ? 1 : part ~ /ms$/ ? 0.001 : 0)
     }
-    printf "%d\n", sum "" ~ /^[0-9.]*$/ && sum < 86400 ? sum + 0.999 : 86400
+    printf "%d\n", sum "" ~ /^[0-9.]*$/ && sum < 86400 ? sum * parts + 0.999 : 86400 * parts
   }'
 }
 

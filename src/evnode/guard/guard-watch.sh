@@ -18,14 +18,14 @@ has_lost_filter() { [ -z "$backend" ] && ((${isNewSecond:-0})) && ! iptables -w 
 
 # A firewall that is loaded again may have taken the rules away, or brought old ones back.
 keep_filter() {
-  local wanted="$hold $abstains $isUnfit $hasReadDa $hasReadAll $isCutOff $holdsUsers $admitted"
+  local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $isCutOff $holdsUsers $admitted"
   if ((now - filteredAt >= 10)) || has_lost_filter; then install_filter && filteredAt=$now || exit 1
   elif [ "$wanted" != "$filter" ]; then set_rules || exit 1; fi
   filter=$wanted
 }
 
 keep_notes() {
-  note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--}"
+  note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--} $fault"
   # The last value is the time for a cure: to notice it, to wait for a rest, to pause, and for the next leader to count.
   note finality "$finalIdle $heals $spent $remedies $((pausedMax + 8 * daBlock + 54))"
   ((stored > noted)) || return 0

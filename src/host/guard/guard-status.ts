@@ -12,6 +12,8 @@ export interface GuardStatus {
   readonly logged: number
   /** Why the member stays out of elections, as `decide_candidacy` names it; else ''. */
   readonly absent: string
+  /** What makes the member rank last as the next leader, as `observe_fault` names it; else ''. */
+  readonly fault: string
   /** The highest block that its host has known of. */
   readonly highest: number
   /** A block above the Raft log that DA has; else 0. */
@@ -66,7 +68,7 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     await runOk(context, host, reads("read the notes of the member's guard", read)),
   )
   const value = (name: string) => labelled(name).slice(0, noteMax)
-  const [atSeconds = '', logged, absent = '-'] = value('status').split(' ')
+  const [atSeconds = '', logged, absent = '-', fault = ''] = value('status').split(' ')
   const msSince = (seconds: string) =>
     1_000 * (Number.parseInt(value('uptime'), 10) - Number.parseInt(seconds, 10))
   const silentMs = msSince(atSeconds)
@@ -87,6 +89,7 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     silentMs: Number.isNaN(silentMs) ? null : silentMs,
     logged: Number(logged) || 0,
     absent: absent === '-' ? '' : absent,
+    fault,
     highest: Math.max(onDa, Number(value('highest')) || 0),
     onDa,
     hasLeaked: value('leaked') !== '',

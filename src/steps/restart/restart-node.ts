@@ -2,6 +2,7 @@ import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { nodeAtTurn } from '../../cluster/in-turn.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
+import { guardStatusOn } from '../../host/guard/guard-status.ts'
 import { guardDrift, guardIfPossible, handOver } from '../../host/guard/member-guard.ts'
 import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
 import { orNull, runOk, stuck, whyIn } from '../../step/run-command.ts'
@@ -37,8 +38,13 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     // The guard of an earlier evha cannot try a build.
     if ((binary ?? image) !== undefined && (await guardDrift(context, host)) !== null)
       await guardIfPossible(context, host)
+    const successor = await successorOf(context, host)
     return withoutIntake(context, stoppingOf(context, [host]), async () => {
       const askedAtMs = context.now()
+      if (successor !== undefined) {
+        await runOk(context, host, handOver(host.spec, successor.spec))
+        await context.sleep(electionMs)
+      }
       await (fact(context, 'chooseNode').bootId === undefined ? restart : reboot)(context, host)
       return { askedAtMs }
     })
@@ -59,12 +65,17 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
 /** A leader that is stopped before it has heard of the election hands over to a member of its own choice. */
 const electionMs = 500
 
+/** The member that the operator has named, or one without a fault while another has one. Else the node's own choice will do. */
+async function successorOf(context: StepContext<RestartFacts>, host: Host): Promise<Host | undefined> {
+  const { leader } = askedOf(context)
+  if (leader !== undefined || !fact(context, 'chooseNode').led)
+    return context.nodes.find(({ spec }) => spec.name === leader)
+  const others = context.nodes.filter(({ spec }) => spec.name !== host.spec.name)
+  const guards = await Promise.all(others.map((one) => orNull(context, () => guardStatusOn(context, one))))
+  return guards.some((guard) => guard?.fault) ? others.find((_, k) => guards[k]?.fault === '') : undefined
+}
+
 async function restart(context: StepContext<RestartFacts>, host: Host): Promise<void> {
-  const successor = context.nodes.find(({ spec }) => spec.name === askedOf(context).leader)
-  if (successor !== undefined) {
-    await runOk(context, host, handOver(host.spec, successor.spec))
-    await context.sleep(electionMs)
-  }
   context.tell(`restarting ${host.spec.name}`)
   await restartWith(context, host, 'new')
 }

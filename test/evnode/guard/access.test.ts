@@ -56,6 +56,15 @@ test('a member that has failed as the leader stays unable until its access chang
   expect(await fake.run(`${failsAsLeader}\nsubmittedBoth=8 probe`, url)).toBe('cannot-submit\nok')
 })
 
+test('a member with an empty account has a fault while another submits, until it has funds', async () => {
+  const fake = new FakeDa({ blobs: {}, balances: { '': feeMin - 1 } })
+  const url = `http://127.0.0.1:${await listening(createServer(fake.serve))}`
+  const fault = `${stalled}\n. guard-pace.sh\ndisk=ok; probe_account; observe_fault; echo "fault: $fault"`
+  expect([await fake.run(fault, url), await fake.run(fault, url)]).toEqual(['fault: da', 'fault: da'])
+  fake.da = { ...fake.da, balances: { '': 90_000 } }
+  expect(await fake.run(fault, url)).toBe('fault:')
+})
+
 test('a member that polls cannot submit when more waits than its POSTs may have', async () => {
   const txs = { 7: 'A'.repeat(900_000), 8: 'A'.repeat(600_000), 12: 'A'.repeat(600_000) }
   const polls = 'setting[da.address]=${setting[da.address]/\\/\\//\\/\\/poll@}'

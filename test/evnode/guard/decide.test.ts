@@ -99,6 +99,19 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['it follows', 'role=follower', 'forbid'],
 ])
 
+table('a leader makes too few blocks', `${elected} hold=none hasProduced=1 slowAge=60 soundPeers=1`, action, [
+  ['another member could serve', '', 'leave_slow_lead'],
+  ['not for a minute yet', 'slowAge=59', 'none'],
+  ['the quorum needs it', 'voters=1', 'none'],
+  ['every other member has a fault', 'soundPeers=0', 'none'],
+  ['its budget is spent', 'spent=3', 'none'],
+  ['remedies are off', 'remedies=off', 'none'],
+  ['it waits for DA, as any leader would', 'waitsForDa=1', 'none'],
+  ['its predecessor was as slow', 'wasElectedSlow=1', 'none'],
+  ['the same, and its own disk is slow', 'wasElectedSlow=1 fault=disk', 'leave_slow_lead'],
+  ['it has begun to leave, and a block is late', 'isStopping=1 stopsIn=45 idle=9', 'none'],
+])
+
 table(
   "a stop of the leader's unit waits",
   `${elected} hold=none hasProduced=1 isStopping=1 stopsIn=45 finalPeers=2`,
@@ -293,17 +306,23 @@ table(
   ],
 )
 
-// A peer is `IS_FIT LAST_INDEX TERM NAME`.
+// A peer is `IS_FIT LAST_INDEX TERM NAME IS_SOUND`.
 table(
   'who follows the leader of term 7',
-  '',
-  `choose_successor 7 "$(tr , '\\n' <<< "$all")"; echo "$successor"`,
+  'isFit=0 index=0',
+  `choose_successor 7 "$(tr , '\\n' <<< "$all")" "$isFit" "$index"; echo "$successor"`,
   [
     ['equal logs', "all='0 50 7 a,1 50 7 b'", 'b'],
     ['one has read DA', "all='1 50 7 a,2 50 7 b'", 'b'],
     ['one has read all', "all='2 50 7 a,3 50 7 b'", 'b'],
     ['only the longer log can win', "all='0 51 7 a,1 50 7 b'", 'a'],
     ['of five a shorter log can', "quorum=3 all='0 51 7 a,1 50 7 b,0 50 7 c,0 49 7 d'", 'b'],
+    ['the one that has read most has a fault', "all='3 50 7 a 0,1 50 7 b 1'", 'b'],
+    ['both have a fault', "all='1 50 7 a 0,3 50 7 b 0'", 'b'],
+    ['only one with a fault can win', "all='1 51 7 a 0,3 50 7 b 1'", 'a'],
+    ['the leader still sends the last entry', "index=100 all='1 51 7 a 0,3 50 7 b 1'", 'b'],
+    ['only one with a fault has read what a hand-over needs', "isFit=3 all='3 50 7 a 0,1 50 7 b 1'", 'a'],
+    ['nobody has read it', "isFit=3 all='2 50 7 a 1,1 50 7 b 1'", ''],
     ['no quorum', "all='1 50 7 a'", ''],
     ['an election has begun', "all='1 50 7 a,1 50 8 b'", ''],
   ],

@@ -48,7 +48,7 @@ cannot_submit() {
   if [ "$role" = leader ] && ((unsentAge > submitWait)) && has_logged 'DA layer submission failed' all "--since=-$((2 * daBlock + 20))s"; then hasFailed=1; fi
   # With that strategy a leader may submit nothing for hours.
   ((hasFailed || ${#failed} > 0)) || { ((unsentAge > submitWait)) && [ "${setting[da.batching_strategy]:-}" != size ]; } || return 1
-  try_submission || isAble=0
+  try_submission || { isAble=0 && : > "$volatile/unable"; }
   if ((hasFailed || !isAble)) && [ "$role" = leader ]; then note refused "$submittedBoth $access"; fi
   ((hasFailed || !isAble)) || [ "$access" = "$failed" ]
 }
@@ -56,6 +56,14 @@ cannot_submit() {
 probe_da() {
   read_node_environment
   if ! daWait=10 ask_da_head; then note da bad; elif cannot_submit; then note da cannot-submit; else note da ok; fi
+}
+
+# While another member submits, nothing else shows that this one could not. A balance is only read; a member that has failed is tried.
+probe_account() {
+  local funds access daWait=10 answersMax=100000
+  read_node_environment
+  if [ -e "$volatile/unable" ]; then ! try_submission || rm -f "$volatile/unable"
+  elif read_funds && ((${funds:-$feeMin} < feeMin)); then : > "$volatile/unable"; fi
 }
 
 # A slow DA node accepts a connection at once. curl exits 28 after a timeout. It may report no connection before TLS is done,
