@@ -19,22 +19,33 @@ export const isSlowerThan = (ms: number, dueMs: number): boolean => ms * dueShar
 export const enoughBlocks = (blockTimeMs: number): number =>
   Math.ceil((dueShareMin * paceWindowMs) / blockTimeMs)
 
-/**
- * The mean time between the blocks of the last minute, without the longest one, which may be a failover or a single
- * stall. `timesMs` are of successive blocks, the oldest first. null when they cover less than a minute.
- */
-export function recentMsOf(timesMs: readonly number[]): number | null {
+/** The times between the blocks that cover the last `spanMs`; null when `timesMs` cover less. */
+function gapsIn(timesMs: readonly number[], spanMs: number): number[] | null {
   const newest = timesMs.at(-1) ?? 0
-  const first = timesMs.findLastIndex((ms) => newest - ms >= paceWindowMs)
-  if (first < 0) return null
-  const inWindow = timesMs.slice(first)
-  const gaps = inWindow.slice(1).map((ms, k) => ms - (inWindow[k] ?? ms))
-  const usual = gaps.toSorted((a, b) => a - b).slice(0, -1)
-  return usual.length === 0 ? null : usual.reduce((sum, ms) => sum + ms) / usual.length
+  const first = timesMs.findLastIndex((ms) => newest - ms >= spanMs)
+  return first < 0 ? null : timesMs.slice(first + 1).map((ms, k) => ms - (timesMs[first + k] ?? ms))
 }
 
-/** The median of some earlier stretches. A block time that was raised since then is the operator's wish. */
+const meanOf = (all: readonly number[]) => all.reduce((sum, ms) => sum + ms, 0) / all.length
+
+/**
+ * The mean time between the blocks of the last minute. The longest one does not count if it was a downtime of a third
+ * of that minute, or if the last third has its pace again. `timesMs` are of successive blocks, the oldest first. null when
+ * they cover less than a minute.
+ */
+export function recentMsOf(timesMs: readonly number[]): number | null {
+  const [gaps, newest] = [gapsIn(timesMs, paceWindowMs), gapsIn(timesMs, paceWindowMs / 3)]
+  if (gaps === null || newest === null || gaps.length < 2) return null
+  const withoutLongest = meanOf(gaps.toSorted((a, b) => a - b).slice(0, -1))
+  if (Math.max(...gaps) >= paceWindowMs / 3) return withoutLongest
+  return Math.max(withoutLongest, Math.min(meanOf(gaps), meanOf(newest)))
+}
+
+/**
+ * The pace that a quarter of some earlier stretches have reached, so that a troubled day does not become the usual one.
+ * A block time that was raised since then is the operator's wish.
+ */
 export function usualMsOf(stretchesMs: readonly number[], configuredMs: number): number | null {
-  const median = stretchesMs.toSorted((a, b) => a - b)[Math.floor((stretchesMs.length - 1) / 2)]
-  return median === undefined ? null : Math.max(median, configuredMs)
+  const quartile = stretchesMs.toSorted((a, b) => a - b)[Math.floor(stretchesMs.length / 4)]
+  return quartile === undefined ? null : Math.max(quartile, configuredMs)
 }
