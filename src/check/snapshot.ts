@@ -12,6 +12,7 @@ import type { MeasuredLink } from '../evnode/config/timing.ts'
 import type { RefusedBlock } from '../evnode/log/state-seen.ts'
 import type { Binary } from '../host/binary.ts'
 import type { GuardStatus } from '../host/guard/guard-status.ts'
+import type { LostFile } from '../host/guard/lost-start-files.ts'
 import type { Unmeasured } from '../host/measured.ts'
 import type { HostResources } from '../host/resources.ts'
 import type { UnitState } from '../host/systemd/systemd.ts'
@@ -153,6 +154,7 @@ export interface NodeSnapshot extends NodeStanding {
   readonly raftMembers: Measured<readonly string[]>
   readonly unmounted: Measured<readonly Unmounted[]>
   readonly da: Measured<DaAnswers>
+  readonly lostFiles: Measured<readonly LostFile[]>
   /** What `tryGuardOnDa` says; '' for a member that does not vote. */
   readonly guardOnDa: Measured<string>
   readonly daStart: Measured<DaStart>
@@ -170,7 +172,7 @@ export interface MemberSettings {
   readonly execution: SeenChain['execution']
   readonly damage: ConfigDamage | null
   /** What its next start lacks, as `findFiles` prints it. */
-  readonly lostFiles: readonly string[]
+  readonly missingFiles: readonly string[]
   /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
   readonly fence: 'installed' | 'notYet' | 'missing'
   /** The file of its guard that is missing or outdated; null when all of them are current. */

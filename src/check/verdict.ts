@@ -7,7 +7,7 @@ import { daRules } from './rules/da.ts'
 import { guardRules } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
 import { sameMembers, strangerFindings } from './rules/membership.ts'
-import { movesLead, outcomeRules } from './rules/outcomes.ts'
+import { movesLead, outcomeRules, restoresFiles } from './rules/outcomes.ts'
 import { behindOversized, oversizedRules } from './rules/oversized.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
 import { settingsRules } from './rules/settings.ts'
@@ -100,7 +100,9 @@ function verdictOf<S extends ChainSnapshot>(
   const hasTask = found.some(({ level, id }) => level === 'blocks' && id !== 'member-waits')
   const findings = [...found, ...unchecked.map((one) => notChecked(one, hasTask))]
   const cause = causeAmong(findings)
-  const cannotRestart = findings.filter(({ id }) => id === 'start-files-lost').length
+  const cannotRestart = roster.voting.filter(({ spec }) =>
+    findings.some(({ id, host }) => id === 'start-files-lost' && host === spec.name),
+  ).length
   return {
     state: stateOf(roster, isBlocked, cause),
     spare: Math.max(0, roster.voting.length - cannotRestart - roster.quorum),
@@ -161,12 +163,13 @@ function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): F
 }
 
 /** What does harm first, then what makes other fixes fail, then the members, and last what only follows from those. */
-const order: readonly (Finding['id'] | 'moves the lead' | 'any other')[] = [
+const order: readonly (Finding['id'] | 'restores files' | 'moves the lead' | 'any other')[] = [
   'signs-alone',
   'chain-forked',
   'chain-gone-back',
   ...hostCauses,
   'block-too-large',
+  'restores files',
   'not-a-member',
   'members-unlisted',
   'da-token-expired',
@@ -194,8 +197,11 @@ const order: readonly (Finding['id'] | 'moves the lead' | 'any other')[] = [
 ]
 
 function causeAmong(findings: readonly Finding[]): Finding | null {
-  const rank = (one: Finding) =>
-    order.indexOf(movesLead(one) ? 'moves the lead' : order.includes(one.id) ? one.id : 'any other')
+  function rank(one: Finding): number {
+    if (movesLead(one)) return order.indexOf('moves the lead')
+    if (restoresFiles(one)) return order.indexOf('restores files')
+    return order.indexOf(order.includes(one.id) ? one.id : 'any other')
+  }
   return findings.filter(({ level }) => level === 'blocks').sort((a, b) => rank(a) - rank(b))[0] ?? null
 }
 

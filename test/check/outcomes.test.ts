@@ -1,9 +1,11 @@
 // The outcomes: the pace by the times in the blocks, and the verdict on each.
+
 import { expect, test, vi } from 'vitest'
 import { inspectOutcomes } from '../../src/check/inspect/outcomes.ts'
 import { rosterOf } from '../../src/check/roster.ts'
 import { judge } from '../../src/check/verdict.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
+import { fixableNow } from '../../src/operate/check/fix.ts'
 import { blocks } from '../../src/step/finding.ts'
 import type { NodesContext } from '../../src/step/step.ts'
 import { checkText } from '../../src/ui/text/check.ts'
@@ -74,6 +76,17 @@ test.each<[string, readonly Stretch[], Life, string | undefined]>([
     [
       [120, 1_000],
       [15, 6_700],
+    ],
+    {},
+    'blocks',
+  ],
+  ['a slow minute that ends with a stall', [hour, [35, 1_400], [1, 14_000], [2, 1_400]], {}, 'blocks'],
+  [
+    'a day that was slow for most blocks',
+    [
+      [900, 1_000],
+      [1_500, 1_400],
+      [40, 1_700],
     ],
     {},
     'blocks',
@@ -158,7 +171,9 @@ test('no hand-over is printed beside a bare majority', () => {
 })
 
 test('a running member without its store is no spare vote', () => {
-  expect(judge(snapshotWith(on(3, { 'settings.lostFiles': ['store', 'file genesis.json'] })))).toMatchObject({
+  expect(
+    judge(snapshotWith(on(3, { 'settings.missingFiles': ['store', 'file genesis.json'] }))),
+  ).toMatchObject({
     state: 'degraded',
     spare: 0,
     cause: {
@@ -166,6 +181,39 @@ test('a running member without its store is no spare vote', () => {
       cure: 'evha repair RUNBOOK node-3',
     },
   })
+})
+
+test('a file of which the guard has a copy is restored before its member is repaired', () => {
+  const lost = on(3, { lostFiles: { value: [{ loss: 'cut', path: '/etc/default/node' }] } })
+  for (const changes of [[lost], [lost, is(3, 'crashing')]])
+    expect(judge(snapshotWith(...changes))).toMatchObject({
+      spare: 0,
+      cause: { id: 'start-files-lost', cure: expect.stringMatching(/^evha check RUNBOOK --fix/), fix: {} },
+    })
+})
+
+test('no other fix of that host is applied before the restore', () => {
+  const lost = on(3, { lostFiles: { value: [{ loss: 'cut', path: '/etc/default/node' }] } })
+  const { findings } = judge(
+    snapshotWith(lost, ...[2, 3].map((k) => on(k, { 'settings.guardDrift': '/guard.sh' }))),
+  )
+  expect(
+    fixableNow(findings)
+      .filter(({ fix }) => fix)
+      .map(({ host, id }) => `${host} ${id}`),
+  ).toEqual(['node-3 start-files-lost', 'node-2 guard-missing'])
+})
+
+test('a lost permit is never restored from a copy', () => {
+  const { cause } = judge(
+    snapshotWith(on(3, { lostFiles: { value: [{ loss: 'permit', path: '/p/raft' }] } })),
+  )
+  expect([cause?.cure, cause?.fix]).toEqual(['evha repair RUNBOOK node-3', undefined])
+})
+
+test('the printed hand-over passes over a member with a fault', () => {
+  const faulty = on(1, { 'settings.guard.fault': 'da' })
+  expect(judge(snapshotWith(unserved('node-1', 'node-2'), closedLink, faulty)).cause?.cure).toMatch(/node-2$/)
 })
 
 test('an outcome that was not measured is not good', () => {

@@ -1,6 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { clientsOfCluster } from '../../cluster/clients.ts'
 import { clusterOf } from '../../cluster/found.ts'
+import { damageOfClient } from '../../evm/client-damage.ts'
 import { stoppedFullNodes, stuckSenders } from '../../evm/client-progress.ts'
 import { findClientPlace } from '../../evm/client-service.ts'
 import { clientStartOn, startFindings } from '../../evm/client-start.ts'
@@ -10,8 +11,9 @@ import { type MeshClient, surveyClients } from '../../evm/mesh/survey.ts'
 import { type ExecutionClient, replayMsPerBlock } from '../../evnode/execution.ts'
 import { blocks, type Finding } from '../../step/finding.ts'
 import { onEach, orNull } from '../../step/run-command.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { Host, StepContext } from '../../step/step.ts'
 import type { Roster } from '../roster.ts'
+import { cannotStartAgain } from '../rules/outcomes.ts'
 import type { MemberSettings } from '../snapshot.ts'
 
 /**
@@ -21,8 +23,9 @@ import type { MemberSettings } from '../snapshot.ts'
 export async function clientFindings(
   context: StepContext,
   settings: readonly MemberSettings[],
-  { seats, leader, voting, quorum }: Roster,
+  roster: Roster,
 ): Promise<Finding[]> {
+  const { seats, leader, voting, quorum } = roster
   const clients = Object.fromEntries(
     settings.flatMap(({ spec, execution }) => (execution === undefined ? [] : [[spec.name, execution]])),
   )
@@ -61,18 +64,34 @@ export async function clientFindings(
     at.map(({ host }) => host),
     (host) => clientStartOn(context, host, client),
   )
-  const [mesh, stopped] = await Promise.all([meshFindings(here, client), stoppedFullNodes(context, all)])
+  const following = here.nodes.filter(({ spec }) => !wrong.some(({ host }) => host === spec.name))
+  const [mesh, stopped, ...damaged] = await Promise.all([
+    meshFindings(here, client),
+    stoppedFullNodes(context, all),
+    ...following.map((host) => damageFindings(context, host, client, roster)),
+  ])
   const atHead = all.filter(
     ({ name, silent }) => silent === '' && ![...wrong, ...stopped].some(({ host }) => host === name),
   )
   return [
     ...compared,
     ...wrong,
+    ...damaged.flat(),
     ...mesh,
     ...stopped,
     ...(await stuckSenders(context, atHead)),
     ...startFindings(starts),
   ]
+}
+
+async function damageFindings(
+  context: StepContext,
+  host: Host,
+  client: ExecutionClient,
+  roster: Roster,
+): Promise<Finding[]> {
+  const files = await damageOfClient(context, host, client)
+  return files === '' ? [] : [cannotStartAgain(host.spec.name, `its execution client's ${files}`, roster)]
 }
 
 function silentClients(

@@ -5,6 +5,7 @@ import { takesLogin } from '../../chain/da/polling.ts'
 import { isIn } from '../../cluster/members.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { tryGuardOnDa } from '../../host/guard/guard-status.ts'
+import { lostStartFiles } from '../../host/guard/lost-start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import type { Host, NodesContext, StepContext } from '../../step/step.ts'
@@ -94,6 +95,7 @@ export async function inspectCluster(
     guardOnDa,
     raftMembers,
     unmounted,
+    lostFiles,
     closedLinks,
     proposer,
     forced,
@@ -143,6 +145,7 @@ export async function inspectCluster(
         readUnmounted(await runOk(context, host, findUnmounted(host.spec))),
       ),
     ),
+    onReached((host) => measure('its start files cannot be read', () => lostStartFiles(context, host))),
     measure('the Raft ports cannot be tested', () => closedRaftLinks(context, reached)),
     measure('the proposer cannot be read', () => proposerOf(context, voting)),
     measure('forced inclusion cannot be inspected', async () =>
@@ -178,6 +181,7 @@ export async function inspectCluster(
       settings: of(settings, host),
       raftMembers: of(raftMembers, host),
       unmounted: of(unmounted, host),
+      lostFiles: of(lostFiles, host),
       da: of(da, host),
       daStart: of(daStart, host),
       guardOnDa: of(guardOnDa, host),

@@ -93,7 +93,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     upkeep: readUpkeep(upkeep),
     damage,
     // The marks of an unfinished repair are no files of the node.
-    lostFiles: missing.split('\n').filter((line) => !['', 'half', 'client'].includes(line)),
+    missingFiles: missing.split('\n').filter((line) => !['', 'half', 'client'].includes(line)),
     guardDrift: drift,
     isGuardStopped: isStopped,
     guard,

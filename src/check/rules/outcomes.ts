@@ -1,5 +1,7 @@
 // A bad outcome blocks, also when evha knows no cause. Other rules find the causes, and `da.ts` judges finality.
 
+import { type LostFile, lossesInWords, restoreStartFiles } from '../../host/guard/lost-start-files.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { isSlowerThan, paceWindowMs } from '../block-pace.ts'
 import { ifKnown, known } from '../measured.ts'
@@ -25,6 +27,8 @@ const moveLead = 'evha restart RUNBOOK --leader'
 export const movesLead = ({ id, cure }: Finding): boolean =>
   id === 'users-unserved' && cure.startsWith(moveLead)
 
+export const restoresFiles = ({ id, fix }: Finding): boolean => id === 'start-files-lost' && fix !== undefined
+
 /** evha does not guess. */
 function withoutCause({ outcomes: { leaderError } }: Snapshot, { leader }: Roster): string {
   if (leaderError === null) return "evha knows no cause, and cannot read the leader's log"
@@ -32,10 +36,11 @@ function withoutCause({ outcomes: { leaderError } }: Snapshot, { leader }: Roste
   return `evha knows no cause; the leader ${leader} ${logged}`
 }
 
-/** A hand-over restarts the leader, so every member must vote. */
-function successorAmong(names: readonly string[], { leader, voting, seats }: Roster): string | undefined {
+/** A hand-over restarts the leader, so every member must vote. A member whose guard knows of a fault ranks last. */
+function successorAmong(names: readonly string[], { nodes }: Snapshot, { leader, voting, seats }: Roster) {
   if (leader === null || voting.length < seats.length) return undefined
-  return names.find((name) => name !== leader)
+  const others = nodes.filter(({ spec }) => spec.name !== leader && names.includes(spec.name))
+  return (others.find(({ settings }) => ifKnown(settings)?.guard.fault === '') ?? others[0])?.spec.name
 }
 
 function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
@@ -58,6 +63,7 @@ function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
     ]
   const successor = successorAmong(
     roster.voting.map(({ spec }) => spec.name),
+    snapshot,
     roster,
   )
   const inspect = `on ${roster.leader ?? 'each member'}: uptime; cat /proc/pressure/io`
@@ -83,7 +89,8 @@ function unservedUsers(snapshot: Snapshot, roster: Roster): Finding[] {
     const cause =
       causes.find(({ host }) => host === proxy) ?? causes.find(({ host }) => host === roster.leader)
     const reachesLeader = roster.leader !== null && reached.includes(roster.leader)
-    const successor = reachesLeader || cause?.fix !== undefined ? undefined : successorAmong(reached, roster)
+    const successor =
+      reachesLeader || cause?.fix !== undefined ? undefined : successorAmong(reached, snapshot, roster)
     return blocks(
       'users-unserved',
       proxy,
@@ -99,24 +106,49 @@ function unservedUsers(snapshot: Snapshot, roster: Roster): Finding[] {
 
 const lostInWords: Readonly<Record<string, string>> = { store: 'its store', raft: 'its Raft log' }
 
+const oneVoteLess =
+  'a member restarts whenever it loses the lead, so the cluster has one spare vote less than it seems'
+
+export const cannotStartAgain = (name: string, without: string, roster: Roster): Finding =>
+  blocks(
+    'start-files-lost',
+    name,
+    `it runs, but could not start again without ${without}`,
+    oneVoteLess,
+    repairOf(name, roster) ?? `bring the other members back first, then: evha repair RUNBOOK ${name}`,
+    'those files are missing, damaged or unreadable on its host',
+  )
+
+function restorable(spec: NodeSpec, files: readonly LostFile[]): Finding {
+  const finding = blocks(
+    'start-files-lost',
+    spec.name,
+    `a file for its start is lost: ${lossesInWords(files)}`,
+    oneVoteLess,
+    "evha check RUNBOOK --fix; it restores the guard's copy, and stops nothing",
+    'its guard has a copy of the file from the time before',
+  )
+  const undo = 'what was left of a file stays beside it, as FILE.evha-damaged'
+  return { ...finding, fix: { commands: [restoreStartFiles(spec).argv], undo } }
+}
+
 export const outcomeRules: readonly Rule[] = [
   ofCluster('the pace of the blocks', 'canBlock', slowBlocks),
   ofCluster('whether the proxies serve requests', 'canBlock', unservedUsers),
-  // A member that is out has a finding with the same cure.
-  ofEachNode('the files for its next start', 'canBlock', ({ spec, settings }, { is }, _snapshot, roster) => {
-    const lost = is === 'in' ? known(settings).lostFiles : []
-    if (lost.length === 0) return []
-    const names = lost.map((line) => lostInWords[line] ?? line.replace(/^file /, '')).join(', ')
-    return [
-      blocks(
-        'start-files-lost',
-        spec.name,
-        `it runs, but could not start again without ${names}`,
-        'a member restarts whenever it loses the lead, so the cluster has one spare vote less than it seems',
-        repairOf(spec.name, roster) ??
-          `bring the other members back first, then: evha repair RUNBOOK ${spec.name}`,
-        'those files are missing, empty or unreadable on its host',
-      ),
-    ]
-  }),
+  ofEachNode(
+    'the files for its next start',
+    'canBlock',
+    ({ spec, settings, lostFiles }, { is }, _snapshot, roster) => {
+      const lost = known(lostFiles)
+      const copied = lost.filter(({ loss }) => loss !== 'permit')
+      if (copied.length > 0) return [restorable(spec, copied)]
+      // A member that is out has a finding with the same cure.
+      if (is !== 'in') return []
+      const names = [
+        ...known(settings).missingFiles.map((line) => lostInWords[line] ?? line.replace(/^file /, '')),
+        ...lost.map(({ path }) => `its permit ${path}`),
+      ]
+      return names.length === 0 ? [] : [cannotStartAgain(spec.name, names.join(', '), roster)]
+    },
+  ),
 ]

@@ -4,6 +4,7 @@
 . guard-decide.sh
 . guard-act.sh
 . guard-rewind.sh
+. good-copies.sh
 
 # Sets $now to the seconds since the boot, which no step of the clock changes.
 tick() {
@@ -28,6 +29,8 @@ keep_notes() {
   note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--} $fault"
   # The last value is the time for a cure: to notice it, to wait for a rest, to pause, and for the next leader to count.
   note finality "$finalIdle $heals $spent $remedies $((pausedMax + 8 * daBlock + 54))"
+  # Files with which the member has not worked yet are not known to be good.
+  ((!isLive)) || dropIns=${dropIn%/*} every 60 keep_good_copies
   ((stored > noted)) || return 0
   note highest "$highest"
   # A wrong state ends the node at the next block that it takes.

@@ -53,7 +53,9 @@ damage_in_database() (
   case $(head -c 4 MANIFEST) in
     Bdgr)
       tables=$(listed_tables)
-      if [ -n "$2" ] && [ -e KEYREGISTRY ] && is_blank KEYREGISTRY 24; then echo KEYREGISTRY; fi
+      if [ -n "$2" ] && [ -e KEYREGISTRY ] && is_blank KEYREGISTRY 27; then echo KEYREGISTRY; fi
+      # Each of its logs begins with a random number.
+      for file in *."$memtable_suffix" *."$log_suffix"; do if [ -n "$2" ] && [ -s "$file" ] && is_blank "$file"; then echo "$file"; fi; done
       # A table ends with the length of its checksum. Each costs a read of the disk, so the newest ones must do.
       ends=$(echo "$tables" | tail -n 500 | xargs tail -q -c 4 | od -An -v -tx1 -w4 | grep -v '00 00 00 0[1-9a-f]') ;;
     # The lab's stand-in.

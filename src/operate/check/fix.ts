@@ -3,6 +3,7 @@ import { rethrowUnless } from '../../base/errors.ts'
 import { outdated } from '../../base/release.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { isHealing, standingAfterFix } from '../../check/cures.ts'
+import { restoresFiles } from '../../check/rules/outcomes.ts'
 import { renderRedacted } from '../../remote/render.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import type { CheckReport, Cure } from '../../run/api.ts'
@@ -41,6 +42,12 @@ const unmeasured: readonly Finding['id'][] = ['not-checked', 'host-lost', 'login
 /** While one of these stands, `check` cannot see the next fix: the proxy's unit names the HAProxy that its host has. */
 const hideFixes: readonly Finding['id'][] = ['haproxy-missing']
 
+/** A host's other fixes were planned from its damaged files, and could write the damage back. So they wait for the next round. */
+export const fixableNow = (findings: readonly Finding[]): Finding[] =>
+  findings.filter(
+    (one) => restoresFiles(one) || !findings.some((other) => restoresFiles(other) && other.host === one.host),
+  )
+
 /** `before` are the findings for which the round was planned. */
 export type Round = Fixed & { readonly before: readonly Finding[] }
 
@@ -51,7 +58,7 @@ export const fixHosts = (...given: Parameters<typeof fixRound>): Promise<Fixed> 
 /** One round, and a second one for the fixes that the first has uncovered. */
 export async function inRounds(round: () => Promise<Round>): Promise<Fixed> {
   const { before, ...first } = await round()
-  const hides = ({ id }: Finding) => hideFixes.includes(id)
+  const hides = (one: Finding) => hideFixes.includes(one.id) || restoresFiles(one)
   const hasUncovered = before.some(hides) && first.report.findings.some(({ fix }) => fix !== undefined)
   if (first.done === null || first.cure === undefined || first.cure.state === 'stands' || !hasUncovered)
     return first
@@ -75,7 +82,7 @@ async function fixRound(
     async ({ report, reached, seen }, whole) => {
       const context = { ...whole, nodes: whole.nodes.filter((host) => reached.includes(host)) }
       const all = [
-        ...report.findings.flatMap((finding) => changeFor(finding, reached)),
+        ...fixableNow(report.findings).flatMap((finding) => changeFor(finding, reached)),
         ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
       ]
       const planned = all.map(({ apply: _, ...listed }) => listed)
@@ -104,7 +111,7 @@ async function fixRound(
     const unknown = report.findings.filter(
       (one) => hosts.includes(one.host) && (isHealing(one) || unmeasured.includes(one.id)),
     )
-    return { standing: standingAfterFix(first.report.findings, report.findings), unknown }
+    return { standing: standingAfterFix(fixableNow(first.report.findings), report.findings), unknown }
   }
   const seen = await untilCured(look, (ms) => new Promise((wake) => realWorld.clock.after(ms, wake)), tell)
   const changed = `the fixes on ${[...new Set(hosts)].join(', ')} are applied`

@@ -10,9 +10,11 @@ import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { dataBytesOf } from '../../host/data-bytes.ts'
 import { refuseClaimedCluster } from '../../host/fence/claim.ts'
 import { fileExists } from '../../host/files/swap.ts'
+import { lossesInWords, lostStartFiles } from '../../host/guard/lost-start-files.ts'
 import { raftMembers } from '../../host/members.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { configOn, readNodeFiles, readUnitOf } from '../../host/systemd/started-node.ts'
+import { configPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../../step/step.ts'
@@ -81,6 +83,7 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
   if (state.load === 'masked')
     throw blocked(`${name}: ${unit} is masked`, `systemctl unmask ${unit}; then type the command again`)
   if (state.load !== 'loaded') return asOthersHave(context)
+  await refuseRestorable(context, member)
   const read = await readUnitOf((command) => runOk(context, member, command), { ...state, name: unit })
   const command = nodeCommand(read.unit)
   const { execution } = executionFact(command)
@@ -89,6 +92,20 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
     passphraseFile: passphraseFileIn(command),
     ...(execution === undefined ? {} : { client: execution }),
   }
+}
+
+/** A repair makes evnode.yaml and the passphrase anew when nothing is left of them, but no other of these files. */
+async function refuseRestorable(context: RepairContext, member: Host): Promise<void> {
+  const remade = [configPath(member.spec), member.spec.passphraseFile]
+  const lost = (await lostStartFiles(context, member)).filter(
+    ({ loss, path }) =>
+      loss === 'cut' || (loss !== 'permit' && !remade.includes(path) && !/passphrase/.test(path)),
+  )
+  if (lost.length > 0)
+    throw blocked(
+      `${member.spec.name} has lost a file of which its guard has a copy: ${lossesInWords(lost)}`,
+      '`evha check RUNBOOK --fix` restores it, and then says whether a repair is still needed',
+    )
 }
 
 /** A machine without a node gets the same as the others; their passphrase only when the runbook allows it. */

@@ -12,6 +12,8 @@ export interface ClientInspection {
   readonly cannotReplay?: boolean
   /** It does not answer, and its directory has no database. */
   readonly isEmptied?: boolean
+  /** It answers, and these files of its database are lost. */
+  readonly damaged?: string
   /** An earlier repair has seen it crash on the copy that it still has. */
   readonly hasFailedCopy?: true
   /** Its host is a new machine, and gets a client with its node. */
@@ -48,6 +50,7 @@ export function ofClient(
   const { silent, height, differsAt } = look
   if (look.hasFailedCopy)
     return { says: 'its execution client crashes on the data that was copied to it', need: 'fromStart' }
+  if (look.damaged) return { says: `its execution client has lost ${look.damaged}`, need: 'fromStart' }
   if (look.isEmptied) return { says: 'its execution client has lost its data', need: 'fromStart' }
   if (silent !== '' || height === null) return { says: `its execution client ${silent}`, need: 'start' }
   if (look.isMissing) return { says: 'it has no execution client, and evha installs one', need: 'lead' }

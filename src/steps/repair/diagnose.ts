@@ -19,6 +19,8 @@ export interface RepairInspection {
   /** Missing or damaged files of its configuration, by name. */
   readonly lacks: readonly string[]
   readonly lacksPassphrase: boolean
+  /** Its unit names a permit that is gone. */
+  readonly lacksPermit?: boolean
   /** null also when its files cannot be read. */
   readonly damage: ConfigDamage | null
   /** Files that the user of its unit cannot read, and directories with files that it cannot write. */
@@ -170,12 +172,13 @@ const stands: Readonly<Record<string, string>> = {
   activating: 'keeps restarting',
 }
 
-function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
+function ofUnit({ unit, words, isIn, lacksPermit }: RepairInspection): Diagnosis | null {
   const start = (says: string): Diagnosis => ({ says, cure: 'start' })
   const out = (says: string): Diagnosis =>
     words === '' ? start(says) : { ...start(`${says}; it said: ${words}`), hasError: true }
   if (unit.active !== 'active') return out(`its unit ${stands[unit.active] ?? `is ${unit.active}`}`)
   if (!isIn) return { ...out('its unit runs, but the node does not become healthy'), restarts: true }
+  if (lacksPermit) return start('its permit is gone: it could not start again')
   if (unit.unitFileState === 'disabled') return start('its unit is disabled: a reboot would not start it')
   return null
 }

@@ -5,6 +5,7 @@ import { missingClients } from '../../check/preflight/clients/missing-clients.ts
 import { clusterOf } from '../../cluster/found.ts'
 import { isPruned } from '../../evm/client-copy/donor.ts'
 import { failedPath } from '../../evm/client-copy/place.ts'
+import { damageOfClient } from '../../evm/client-damage.ts'
 import { askClient, silence } from '../../evm/client-state.ts'
 import { clientOn, executionOn } from '../../evm/execution.ts'
 import type { ExecutionRpc } from '../../evnode/rpc/execution-rpc.ts'
@@ -54,6 +55,8 @@ export async function inspectClient(
       isEmptied: await isEmptied(context, host, found),
     }
   const height = latest.value.number
+  const damaged = await damageOfClient(context, host, found.execution)
+  if (damaged !== '') return { silent: '', height, differsAt: null, damaged }
   for (const other of othersOf(context)) {
     const good = clientIn(context, other, found)
     const said = await askClient(context, good, 0)

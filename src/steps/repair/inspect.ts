@@ -17,6 +17,7 @@ import { membersInRaftState } from '../../cluster/raft-state.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
 import { refusedBlock, rejectedByClient } from '../../evnode/log/state-seen.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
+import { lostStartFiles } from '../../host/guard/lost-start-files.ts'
 import { raftMembers } from '../../host/members.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
@@ -94,6 +95,7 @@ export async function inspectDamage(
     lacks: lost,
     // The unit of a stopped node may write that file at its start.
     lacksPassphrase: lacksPassphrase && (running !== null || /passphrase/i.test(words)),
+    lacksPermit: (await lostStartFiles(context, host)).some(({ loss }) => loss === 'permit'),
     damage,
     unwritable: [...(await unwritableOn(context, host, unit.user)), ...unreadable],
     ranAlone,

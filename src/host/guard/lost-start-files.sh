@@ -1,0 +1,26 @@
+#!/bin/bash
+# `find` prints `LOSS PATH` for each file of the member's next start that is lost. `restore` brings those back from the guard's copies,
+# and keeps what was left of each beside it. Neither needs the guard's own program, which may be among them.
+task=$1 unit=$2 home=$3 dropIns=$4 volatile=$5
+export LC_ALL=C
+. good-copies.sh
+
+restore() (
+  pin "$1"
+  create_file "$pinned.evha-good"
+  chmod 600 "$opened" && cat -- "$volatile/good$1" > "$opened" && chown --reference="$volatile/good$1" "$opened" &&
+    chmod --reference="$volatile/good$1" "$opened" && sync -d "$opened" || exit
+  [ ! -e "$pinned" ] || mv -fT -- "$pinned" "$pinned.evha-damaged" || exit
+  mv -fT -- "$pinned.evha-good" "$pinned"
+)
+
+while read -r path; do
+  find_loss "$path"
+  if [ -z "$loss" ]; then continue; elif [ "$task" = find ]; then echo "$loss $path"; else restore "$path" || exit; fi
+done < <(list_start_files)
+if [ "$task" = restore ]; then exec systemctl daemon-reload; fi
+
+# A permit is an empty file, and one of those that the unit names is enough.
+permits=$(cat -- "${dropIns%.d}" "$dropIns"/*.conf 2>/dev/null | sed -n 's,^AssertPathExists=|\(.*/raft\)$,\1,p')
+while read -r path; do [[ -n $path && ! -e ${path//%%/%} ]] || exit 0; done <<< "$permits"
+echo "permit ${permits%%$'\n'*}"

@@ -1,0 +1,80 @@
+// The guard's copies of a member's start files, with real files. Only systemctl is a script.
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { withLibraries } from '../../src/base/shell-files.ts'
+
+let dir = ''
+beforeEach(() => {
+  dir = realpathSync(mkdtempSync(join(tmpdir(), 'evha-copies-')))
+})
+afterEach(() => rmSync(dir, { recursive: true }))
+
+/** Runs commands on a member whose guard has made its copies. `lost` is what evha then finds. */
+function after(commands: string): string[] {
+  const program = withLibraries(`. good-copies.sh
+unit=u.service home=$PWD/home dropIns=$PWD/u.service.d volatile=$PWD/run
+mkdir -p bin home/config u.service.d run
+printf '[Unit]\\nAssertPathExists=|%s/raft\\n[Service]\\nUser=node\\n' "$PWD" > u.service
+printf 'A=1\\nB=2\\n' > env
+echo secret > passphrase && chmod 640 passphrase
+echo 'key: value' > home/config/evnode.yaml
+echo '{}' > home/config/signer.json
+: > raft
+printf '%s\\n' '#!/bin/sh' "echo EnvironmentFiles=$PWD/env 'ExecStart={ argv[]=node --pass=$PWD/passphrase $home/config/signer.json ; }'" > bin/systemctl
+chmod +x bin/systemctl
+PATH=$PWD/bin:$PATH
+evha() { bash -c "$EVHA" bash "$1" "$unit" "$home" "$dropIns" "$volatile"; }
+lost() { evha find; }
+keep_good_copies
+${commands}`)
+  const env = { ...process.env, EVHA: withLibraries('. lost-start-files.sh') }
+  const { stdout, stderr } = spawnSync('bash', ['-c', program], { cwd: dir, encoding: 'utf8', env })
+  expect(stderr).toBe('')
+  return stdout.replaceAll(join(dir, '/'), '').split('\n').filter(Boolean)
+}
+
+test.each([
+  [':', []],
+  ['rm env', ['gone env']],
+  ['truncate -s 6 env', ['cut env']],
+  ['truncate -s 3 passphrase', ['cut passphrase']],
+  ['truncate -s 0 home/config/evnode.yaml', ['cut home/config/evnode.yaml']],
+  ['head -c 9 /dev/zero > u.service', ['zeroed u.service']],
+  ["sed -i '$d' u.service", ['cut u.service']],
+  ['rm raft', ['permit raft']],
+  ["sed -i '$d' env", []],
+  ['echo other > passphrase', []],
+  ['rm home/config/signer.json', []],
+])('after `%s`, and another round of the guard, evha finds %j', (damage, found) => {
+  expect(after(`${damage}; keep_good_copies; lost`)).toEqual(found)
+})
+
+test('a restore brings back content and mode, and keeps what was left', () => {
+  const restored = 'lost; cat passphrase; stat -c %a passphrase; cat passphrase.evha-damaged'
+  expect(after(`truncate -s 3 passphrase; evha restore > /dev/null; ${restored}`)).toEqual([
+    'secret',
+    '640',
+    'sec',
+  ])
+})
+
+test('an edited file gets a new copy', () => {
+  const edited = 'echo C=3 >> env; keep_good_copies; rm env; evha restore > /dev/null; cat env'
+  expect(after(edited)).toEqual(['A=1', 'B=2', 'C=3'])
+})
+
+test('a member that has started and works without the last line of its unit has lost nothing', () => {
+  const restarted = "sed -i '$d' u.service; touch -d '1 hour ago' u.service; : > run/booted; keep_good_copies"
+  expect(after(`${restarted}; lost`)).toEqual([])
+})
+
+test('neither the key nor the permit comes back, and only root reaches the copies', () => {
+  expect(
+    after(
+      'rm raft home/config/signer.json; evha restore > /dev/null; ls raft home/config/s* 2> /dev/null; stat -c %a run/good',
+    ),
+  ).toEqual(['700'])
+})
