@@ -16,12 +16,17 @@ import type { ClusterJob, Struck } from './faults-cluster.ts'
 import { type FaultKind, faultWords, rpcForwarded } from './faults-kinds.ts'
 import { benchSequences } from './faults-sequences.ts'
 import { counted, machine } from './figures.ts'
+import { kinds } from './surprises/draw.ts'
+import { benchSurprises } from './surprises/series.ts'
+import { numbersIn } from './surprises/surprise.ts'
 
 const { values } = parseArgs({
   options: {
     faults: { type: 'string', default: 'all=10,power=20,blip=20,loss=20,freeze=20,kill=20' },
     seed: { type: 'string', default: '1' },
     sequences: { type: 'string' },
+    surprises: { type: 'string' },
+    kind: { type: 'string' },
     members: { type: 'string', default: '3' },
     chain: { type: 'string', default: 'usual' },
     evha: { type: 'string' },
@@ -119,16 +124,19 @@ async function benchFaults(main: string | undefined): Promise<string[]> {
   ]
 }
 
+function bench(main: string | undefined): Promise<string[]> {
+  const seed = Number(values.seed)
+  if (values.surprises !== undefined) {
+    const kind = kinds.find((one) => one === values.kind)
+    if (kind !== values.kind) throw new Error(`--kind is one of ${kinds.join(', ')}`)
+    return benchSurprises(numbersIn(values.surprises), { seed, blockMs: 1_000, kind }, main)
+  }
+  if (values.sequences === undefined) return benchFaults(main)
+  return benchSequences({ ...values, count: Number(values.sequences), seed, main })
+}
+
 const released = values.evha === undefined ? undefined : await releasedEvha(values.evha)
-const lines = await (values.sequences === undefined
-  ? benchFaults(released?.main)
-  : benchSequences({
-      ...values,
-      count: Number(values.sequences),
-      seed: Number(values.seed),
-      main: released?.main,
-    })
-).finally(() => released?.remove())
+const lines = await bench(released?.main).finally(() => released?.remove())
 say(
   `${realNode ? 'The real node' : 'Stand-in nodes'}, evha ${values.evha ?? 'of this checkout'}, seed ${values.seed}, on ${machine()}\n`,
 )

@@ -13,6 +13,7 @@ import { makeImages, openContainer, startChain } from './stack/projects.ts'
 import { byRunbook, Miss, type Outcome, proxyHost, type Scene, tell } from './stack/scene.ts'
 import { initAndCheck, type StageName, stages, wholeLife } from './stack/stages.ts'
 import { clientHead, Wallets } from './stack/wallets.ts'
+import { numbersIn } from './surprises/surprise.ts'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -23,12 +24,14 @@ const { values, positionals } = parseArgs({
     'no-full-node': { type: 'boolean', default: false },
     'da-nodes': { type: 'boolean', default: false },
     today: { type: 'boolean', default: false },
+    surprises: { type: 'string', default: '6' },
+    seed: { type: 'string', default: '1' },
     evha: { type: 'string' },
     keep: { type: 'boolean', default: false },
     on: { type: 'string' },
   },
 })
-for (const name of ['minutes', 'block-ms'] as const)
+for (const name of ['minutes', 'block-ms', 'seed'] as const)
   if (!/^[1-9]\d*$/.test(values[name])) throw new Error(`--${name} is a whole number`)
 const isStage = (word: string): word is StageName => Object.hasOwn(stages, word)
 if (!positionals.every(isStage)) throw new Error(`the stages are: ${Object.keys(stages).join(' ')}`)
@@ -38,6 +41,7 @@ if (!values['da-nodes'] && positionals.some((name) => name.startsWith('lose-')))
   throw new Error('a stage that loses a host needs --da-nodes')
 const da = values['da-nodes'] ? onNetwork : besideSequencer
 const blockMs = Number(values['block-ms'])
+const surprises = { numbers: numbersIn(values.surprises), seed: Number(values.seed), blockMs }
 /** Transfers come at an even pace, and a busy machine makes a few blocks miss them. */
 const emptyShareMax = 0.05
 
@@ -82,7 +86,8 @@ const wish: Wish = {
   found,
   main,
   onMs: 300_000,
-  evhaMs: 1_800_000,
+  // A watcher runs for the whole good day.
+  evhaMs: 1_800_000 + 60_000 * Number(values.minutes),
 }
 try {
   const [all, down] = values.on === undefined ? await startHosts(5, wish) : [hostsOf(5, values.on, wish)]
@@ -92,7 +97,7 @@ try {
     const hosts = byRunbook(all, await da.open(all))
     const witness = new Witness(hosts)
     for (const name of positionals.length > 0 ? positionals : wholeLife)
-      await judge(name, { hosts, da, dayMinutes: Number(values.minutes) }, witness)
+      await judge(name, { hosts, da, dayMinutes: Number(values.minutes), surprises }, witness)
   } catch (thrown) {
     if (!(thrown instanceof Miss)) throw await withLogs(thrown, all)
     tell('miss', { what: thrown.message })

@@ -118,6 +118,8 @@ export interface Hosts extends Site {
   far(ms: number, lossPercent?: number, hosts?: string[]): Promise<void>
   /** Takes `far` back. */
   near(hosts?: string[]): Promise<void>
+  /** Limits a host to so many writes a second, percent of a processor, or kbit/s. 0 lifts the limit. */
+  throttle(host: string, resource: 'disk' | 'cpu' | 'link', limit: number): Promise<void>
   /** A file of a host, read from its disk. */
   file(host: string, path: string): string | undefined
 }
@@ -251,6 +253,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
     far: (ms, lossPercent = 0, slow = names) =>
       typed('far', [String(ms), ...slow], { EVHA_HOSTS_LOSS: String(lossPercent) }),
     near: (slow = names) => typed('near', slow),
+    throttle: (host, resource, limit) => typed('throttle', [host, resource, String(limit)]),
     rpcOf: (host) => nodeRpc(connectOn(dir, host, '127.0.0.1', rpcPort), { timeoutMs: 10_000 }),
     raftLogOf: (host) => {
       // init may have chosen the homes.

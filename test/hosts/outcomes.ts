@@ -3,12 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { types } from '../fixes.ts'
-import { chainOf, headOf, leaderOf } from '../site/blocks.ts'
+import { chainOf, followerOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
+import { GuardJournals } from '../site/guard-actions.ts'
 import type { Stage } from '../site/journey.ts'
 import { blocker, check, ends, toTheEnd } from '../site/operator.ts'
-import { did, until } from '../site/site.ts'
+import { did, onAll, until } from '../site/site.ts'
 import { addressOf, type Hosts, hostsOf } from './hosts.ts'
-import { txUrl, withRoute } from './users.ts'
+import { txUrl, usersThrough, withRoute } from './users.ts'
 
 const isServed = async (hosts: Hosts) =>
   (await hosts.on('da', `curl -sf -m 3 --noproxy '*' -d at=${Date.now()} ${txUrl}`)).code === 0
@@ -19,6 +20,11 @@ async function tenBlocksMs(hosts: Hosts, host: string): Promise<number> {
   const { timesMs } = await until('the blocks', () => chainOf(hosts, host, from))
   return (timesMs[10] ?? Number.NaN) - (timesMs[0] ?? Number.NaN)
 }
+
+const anyPace = '/usr/lib/systemd/system/evha-guard-.service.d'
+
+const slowHandOvers = async (hosts: Hosts) =>
+  (await new GuardJournals(hosts).actions()).filter(({ said }) => said.includes('of the usual blocks'))
 
 export function outcomeStages(stage: Stage<Hosts>): void {
   stage('the proxy cannot reach the leader: the first command moves the lead', async (hosts) => {
@@ -50,5 +56,53 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     expect(await tenBlocksMs(hosts, await leaderOf(hosts))).toBeLessThan((2 / 3) * slowMs)
     await hosts.near([leader])
     expect((await check(hosts)).blockers).toEqual([])
+  })
+
+  stage(
+    "the leader's disk takes four writes a second: its guard hands over within two minutes",
+    async (hosts) => {
+      await onAll(hosts, `rm -rf ${anyPace}; systemctl daemon-reload; systemctl restart evha-guard-ev-node`)
+      await sleep(40_000)
+      const [slow, sinceMs] = [await leaderOf(hosts), Date.now()]
+      await hosts.throttle(slow, 'disk', 4)
+      const count = await usersThrough(hosts, 2, () =>
+        until('another leader', async () => (await leaderOf(hosts)) !== slow || undefined, 240_000),
+      )
+      const [first] = await slowHandOvers(hosts)
+      process.stdout.write(
+        `hand-over after ${(first?.atMs ?? 0) - sinceMs} ms; users: ${JSON.stringify(count)}\n`,
+      )
+      expect([first?.host, count.lost]).toEqual([slow, 0])
+      expect((first?.atMs ?? 0) - sinceMs).toBeLessThan(120_000)
+      await hosts.throttle(slow, 'disk', 0)
+      await makesBlocks(hosts)
+    },
+  )
+
+  stage('every disk is that slow: the lead does not circle', async (hosts) => {
+    await sleep(30_000)
+    const before = (await slowHandOvers(hosts)).length
+    await Promise.all(hosts.names.map((host) => hosts.throttle(host, 'disk', 4)))
+    await sleep(200_000)
+    await Promise.all(hosts.names.map((host) => hosts.throttle(host, 'disk', 0)))
+    expect((await slowHandOvers(hosts)).length - before).toBeLessThan(2)
+    await makesBlocks(hosts)
+  })
+
+  stage("the running leader's store is deleted: the printed repair mends it", async (hosts) => {
+    const leader = await leaderOf(hosts)
+    await did(hosts, leader, 'rm -r /var/lib/ev-node/data')
+    const { host, cure } = await blocker(hosts, /could not start again without its store/)
+    expect(host).toBe(leader)
+    await types(hosts, cure)
+    await makesBlocks(hosts)
+  })
+
+  stage("a follower's Raft log is zeroed after its second page: repair finds the way", async (hosts) => {
+    const follower = await followerOf(hosts)
+    const zeroes = 'fallocate --punch-hole --offset 8192 --length 1G /var/lib/ev-node/raft/raft-log.db'
+    await did(hosts, follower, `systemctl stop ev-node; ${zeroes}; systemctl start ev-node || :`)
+    await types(hosts, (await blocker(hosts, /down or does not vote|exits at every start/)).cure)
+    await makesBlocks(hosts)
   })
 }

@@ -29,7 +29,7 @@ const stopsNodes =
  * Judges the words after `script/hosts`. A slow or late DA is no fault, because a real one is like that on a good day.
  */
 export function isFault([verb = '', ...words]: readonly string[]): boolean {
-  if (['kill', 'boot', 'cut', 'join', 'far', 'near'].includes(verb)) return true
+  if (['kill', 'boot', 'cut', 'join', 'far', 'near', 'throttle'].includes(verb)) return true
   const command = words.slice(1).join(' ')
   if (stopsNodes.test(command)) return !command.includes(' --dry-run')
   return verb === 'exec' && faultsInShell.some((fault) => fault.test(command))

@@ -12,8 +12,9 @@ export async function keepLogs(site: Site, name: string): Promise<string> {
   const dir = join('test-logs', name.replace(/\W+/g, '-'))
   rmSync(dir, { recursive: true, force: true })
   mkdirSync(dir, { recursive: true })
-  const runs = join(site.stateDir, 'runs')
-  if (existsSync(runs)) cpSync(runs, join(dir, 'runs'), { recursive: true })
+  for (const part of ['runs', 'terminal.log'])
+    if (existsSync(join(site.stateDir, part)))
+      cpSync(join(site.stateDir, part), join(dir, part), { recursive: true })
   const journalOf = (host: string, options: string) =>
     site.on(host, `journalctl ${options}`).then(({ stdout, stderr }) => stdout + stderr, String)
   const tails = site.names.map(async (host) => {

@@ -9,6 +9,7 @@ import { heightOf, includedOf, namespacesOf } from '../../site/blocks.ts'
 import { DaRecord } from '../../site/da-record.ts'
 import { did, until } from '../../site/site.ts'
 import { witnessToken } from '../../site/witness.ts'
+import { watchAlerts } from './alerts.ts'
 import { textOf } from './projects.ts'
 import { type Outcome, proxyHost, type Scene, tell } from './scene.ts'
 
@@ -40,6 +41,7 @@ export async function goodDay({ hosts, da, dayMinutes }: Scene): Promise<Outcome
   const kind = slow === undefined ? 'plain' : 'slow'
   const copies = await copiesOnDa(hosts)
   await copies.readNew()
+  const firedAlerts = await watchAlerts(hosts)
   const beganMs = Date.now()
   const endMs = beganMs + dayMinutes * 60_000
   const first = await sampleOf(hosts, beganMs)
@@ -68,6 +70,7 @@ export async function goodDay({ hosts, da, dayMinutes }: Scene): Promise<Outcome
     tell('good-day so far', { head: sample.head, included, processes: await processesOn(hosts) })
   }
   over.abort()
+  misses.push(...(await firedAlerts()))
   const lateSubmissions = await delaying
   if (lateSubmissions === 0 && misses.length === 0) throw new Error('no submission was late')
   lags.sort((a, b) => a - b)

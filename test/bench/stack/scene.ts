@@ -8,6 +8,7 @@ import { loadRunbook } from '../../../src/runbook/load.ts'
 import { connectOn } from '../../hosts/connect.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { type Line, wordsFor } from '../../site/operator.ts'
+import type { Series } from '../surprises/surprise.ts'
 import type { DaPlace } from './da.ts'
 
 /** Hosts that begin as no member. */
@@ -19,6 +20,7 @@ export interface Scene {
   readonly hosts: Hosts
   readonly da: DaPlace
   readonly dayMinutes: number
+  readonly surprises: Series & { readonly numbers: readonly number[] }
 }
 
 /** What a stage has measured, and the promises that evha did not keep. */

@@ -8,6 +8,8 @@ import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { includesHead, leaderOf } from '../../site/blocks.ts'
 import { toFinishGate, toTheEnd } from '../../site/operator.ts'
 import { did, invocationOn } from '../../site/site.ts'
+import { Witness } from '../../site/witness.ts'
+import { passes, surprise } from '../surprises/surprise.ts'
 import { burst } from './burst.ts'
 import type { DaPlace } from './da.ts'
 import { stopDocker } from './docker-stops.ts'
@@ -15,7 +17,17 @@ import { goodDay } from './good-day.ts'
 import { loseEachHost, loseOnlyDaNode } from './lost-host.ts'
 import { otherChain } from './other-chain.ts'
 import { ownImage } from './own-image.ts'
-import { loginOf, Miss, newHost, type Outcome, proxyHost, type Scene, spareHost, types } from './scene.ts'
+import {
+  loginOf,
+  Miss,
+  newHost,
+  type Outcome,
+  proxyHost,
+  type Scene,
+  spareHost,
+  tell,
+  types,
+} from './scene.ts'
 import { webSockets } from './web-sockets.ts'
 
 const logins = {
@@ -111,6 +123,17 @@ async function replace({ hosts }: Scene): Promise<Outcome> {
   return {}
 }
 
+async function surprises({ hosts, surprises: series }: Scene): Promise<Outcome> {
+  const [witness, misses] = [new Witness(hosts), [] as string[]]
+  for (const number of series.numbers) {
+    const result = await surprise(hosts, number, series, witness)
+    tell('surprise', { passes: passes(result), ...result })
+    if (!passes(result)) misses.push(`fault ${number} has not passed`)
+    if (result.left.length > 0) break
+  }
+  return { misses }
+}
+
 export const stages = {
   'client-flag': clientFlag,
   'own-image': ownImage,
@@ -140,6 +163,7 @@ export const stages = {
   drill,
   repair,
   replace,
+  surprises,
   'other-chain': otherChain,
   'web-sockets': webSockets,
   'docker-stops': stopDocker,
