@@ -41,23 +41,6 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     expect((await check(hosts)).blockers).toEqual([])
   })
 
-  stage("the leader's link is slow: check blocks, and its command brings the pace back", async (given) => {
-    const hosts = hostsOf(given.names.length, given.stateDir, { env: { EVHA_ANY_PACE: '' }, evhaMs: 600_000 })
-    await sleep(60_000)
-    const leader = await leaderOf(hosts)
-    const other = hosts.names.find((host) => host !== leader) ?? ''
-    await hosts.far(300, 0, [leader])
-    await sleep(60_000)
-    const { id, host, cure } = await blocker(hosts, /blocks a minute/)
-    expect([id, host]).toEqual(['blocks-slow', leader])
-    const slowMs = await tenBlocksMs(hosts, other)
-    await types(hosts, cure.split(';')[0] ?? '')
-    await sleep(15_000)
-    expect(await tenBlocksMs(hosts, await leaderOf(hosts))).toBeLessThan((2 / 3) * slowMs)
-    await hosts.near([leader])
-    expect((await check(hosts)).blockers).toEqual([])
-  })
-
   stage(
     "the leader's disk takes four writes a second: its guard hands over within two minutes",
     async (hosts) => {
@@ -104,5 +87,27 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     await did(hosts, follower, `systemctl stop ev-node; ${zeroes}; systemctl start ev-node || :`)
     await types(hosts, (await blocker(hosts, /down or does not vote|exits at every start/)).cure)
     await makesBlocks(hosts)
+  })
+}
+
+/** The guards do not judge the pace here, so the operator must. */
+export function slowLinkStages(stage: Stage<Hosts>): void {
+  stage('the migration', (hosts) => ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd))
+
+  stage("the leader's link is slow: check blocks, and its command brings the pace back", async (given) => {
+    const hosts = hostsOf(given.names.length, given.stateDir, { env: { EVHA_ANY_PACE: '' }, evhaMs: 600_000 })
+    await sleep(60_000)
+    const leader = await leaderOf(hosts)
+    const other = hosts.names.find((host) => host !== leader) ?? ''
+    await hosts.far(300, 0, [leader])
+    await sleep(60_000)
+    const { id, host, cure } = await blocker(hosts, /blocks a minute/)
+    expect([id, host]).toEqual(['blocks-slow', leader])
+    const slowMs = await tenBlocksMs(hosts, other)
+    await types(hosts, cure.split(';')[0] ?? '')
+    await sleep(15_000)
+    expect(await tenBlocksMs(hosts, await leaderOf(hosts))).toBeLessThan((2 / 3) * slowMs)
+    await hosts.near([leader])
+    expect((await check(hosts)).blockers).toEqual([])
   })
 }

@@ -17,7 +17,7 @@ import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf, hostsOf } from '../hosts/hosts.ts'
 import { otherChainBeside } from '../hosts/other-chain.ts'
-import { outcomeStages } from '../hosts/outcomes.ts'
+import { outcomeStages, slowLinkStages } from '../hosts/outcomes.ts'
 import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import {
@@ -135,10 +135,12 @@ journey(
       upgrade: onHosts(3),
       keepalived: onHosts(3, { intake }),
       outcomes: onHosts(3, { intake }),
+      'slow-link': onHosts(3),
     },
   },
   (stage, setUp) => {
     if (setUp === 'outcomes') return outcomeStages(stage)
+    if (setUp === 'slow-link') return slowLinkStages(stage)
 
     if (setUp === 'keepalived')
       return stage(
