@@ -185,8 +185,8 @@ async function preflightOn(
   }
 }
 
-/** A healthy host answers all questions of one check in a few seconds. */
-const hostBudgetMs = 90_000
+/** A healthy host answers all questions of one check in a few seconds, and in about a minute when it is 600 ms away. */
+const hostBudgetMs = 180_000
 
 function withBudgets(whole: StepContext): StepContext {
   const limited = new Map(
