@@ -17,7 +17,7 @@ list_named_paths() {
     if [[ $path == *-reach-*.service ]]; then echo "${path%.*}.socket"
     elif [ -d "$path" ]; then printf '%s\n' "$path"/{reth.toml,discovery-secret,jwt.hex,db/database.version}
     # A launcher has its project beside it.
-    elif grep -qsx '# evha: a node in a container' <(head -c 100 "$path" 2>/dev/null); then
+    elif [ -f "$path" ] && grep -qsx '# evha: a node in a container' <(head -c 100 "$path" 2>/dev/null); then
       printf '%s\n' "${path%/*}"/{docker-compose.yml,names,forwards}
       grep -soE '[ "][.]?/[^ ":]+' "${path%/*}/docker-compose.yml" | cut -c 2- | sed "s|^[.]/|${path%/*}/|"
     fi
