@@ -8,7 +8,7 @@ import { peerIdOf } from '../../src/evnode/peer-id.ts'
 import { beginChain, passphrase } from '../hosts/found-chain.ts'
 import { addressOf, type Hosts, hostsDir, hostsOf, run, script } from '../hosts/hosts.ts'
 import { chainOf, heightOf } from '../site/blocks.ts'
-import { did as done, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 
 const home = '/var/lib/ev-node'
 const config = `${home}/config/evnode.yaml`
@@ -40,8 +40,8 @@ export async function withArena(work: (hosts: Hosts) => Promise<void>): Promise<
 }
 
 /** Runs a command on a host and returns its output; throws unless it exits 0. */
-export async function did(hosts: Hosts, host: string, command: string, stdin = ''): Promise<string> {
-  return (await done(hosts, host, command, stdin)).stdout
+export async function outputOnHost(hosts: Hosts, host: string, command: string, stdin = ''): Promise<string> {
+  return (await runOnHost(hosts, host, command, stdin)).stdout
 }
 
 /**
@@ -50,16 +50,16 @@ export async function did(hosts: Hosts, host: string, command: string, stdin = '
  */
 export async function freshChain(hosts: Hosts, blocks: number): Promise<void> {
   await Promise.all([
-    did(hosts, 'da', 'systemctl restart da'),
+    outputOnHost(hosts, 'da', 'systemctl restart da'),
     ...hosts.names.map((host) => clear(hosts, host)),
   ])
   await beginChain(hosts)
   await configure(hosts, `${buildingBlockMs}ms`)
-  await did(hosts, 'node-1', `cat > ${unit}`, unitText('always', 1))
-  await did(hosts, 'node-1', 'systemctl daemon-reload && systemctl enable -q --now ev-node.service')
-  await did(hosts, 'node-1', '/opt/evha/node --input-type=module -e "$(cat)"', building(blocks))
+  await outputOnHost(hosts, 'node-1', `cat > ${unit}`, unitText('always', 1))
+  await outputOnHost(hosts, 'node-1', 'systemctl daemon-reload && systemctl enable -q --now ev-node.service')
+  await outputOnHost(hosts, 'node-1', '/opt/evha/node --input-type=module -e "$(cat)"', building(blocks))
   await configure(hosts, '1s')
-  await did(hosts, 'node-1', 'systemctl restart ev-node')
+  await outputOnHost(hosts, 'node-1', 'systemctl restart ev-node')
   await until('DA to have the chain', () => daHas(hosts, blocks))
 }
 
@@ -81,7 +81,7 @@ for (let turn = 0; ; turn += 1) {
 
 /** Apparent and real size of node-1's data, in bytes. */
 export async function dataBytes(hosts: Hosts): Promise<{ apparent: number; real: number }> {
-  const told = await did(hosts, 'node-1', `du -sb ${home}/data; du -s --block-size=1 ${home}/data`)
+  const told = await outputOnHost(hosts, 'node-1', `du -sb ${home}/data; du -s --block-size=1 ${home}/data`)
   const [apparent = 0, real = 0] = told.split('\n').map((line) => Number.parseInt(line, 10))
   return { apparent, real }
 }
@@ -96,16 +96,16 @@ export async function prepareMembers(
   restart: Restart,
   otherPeers: readonly string[] = [],
 ): Promise<void> {
-  const files = await did(
+  const files = await outputOnHost(
     hosts,
     'node-1',
     `tar -C ${home} -cf - config/genesis.json config/signer.json | base64`,
   )
-  const yaml = await did(hosts, 'node-1', `cat ${config}`)
+  const yaml = await outputOnHost(hosts, 'node-1', `cat ${config}`)
   const nodeKeys = await Promise.all(
     hosts.names.map(async (host) => {
       if (host !== 'node-1') await layPeer(hosts, host, files)
-      return did(
+      return outputOnHost(
         hosts,
         host,
         `install -d -o ev-node -g ev-node ${home}/raft && cat ${home}/config/node_key.json`,
@@ -132,9 +132,9 @@ export async function prepareMembers(
       const merged = mergeConfig(yaml, changes).text
       const places = host === 'node-1' ? ['/etc/ev-node/member.yaml'] : ['/etc/ev-node/member.yaml', config]
       for (const place of places)
-        await did(hosts, host, `install -o ev-node -g ev-node -m 600 /dev/stdin ${place}`, merged)
+        await outputOnHost(hosts, host, `install -o ev-node -g ev-node -m 600 /dev/stdin ${place}`, merged)
       const into = host === 'node-1' ? '/etc/ev-node/member.service' : unit
-      await did(
+      await outputOnHost(
         hosts,
         host,
         `cat > ${into} && systemctl daemon-reload`,
@@ -151,7 +151,7 @@ export interface Restart {
 }
 
 async function layPeer(hosts: Hosts, host: string, files: string): Promise<void> {
-  await did(
+  await outputOnHost(
     hosts,
     host,
     `install -d -o ev-node -g ev-node -m 750 ${home} &&
@@ -163,7 +163,7 @@ async function layPeer(hosts: Hosts, host: string, files: string): Promise<void>
 }
 
 async function configure(hosts: Hosts, blockTime: string): Promise<void> {
-  const merged = mergeConfig(await did(hosts, 'node-1', `cat ${config}`), {
+  const merged = mergeConfig(await outputOnHost(hosts, 'node-1', `cat ${config}`), {
     'node.aggregator': true,
     'node.block_time': blockTime,
     'da.address': `http://${addressOf('da')}:7980`,
@@ -171,12 +171,12 @@ async function configure(hosts: Hosts, blockTime: string): Promise<void> {
     'p2p.listen_address': '/ip4/0.0.0.0/tcp/7676',
     'signer.signer_path': `${home}/config`,
   })
-  await did(hosts, 'node-1', `cat > ${config}`, merged.text)
+  await outputOnHost(hosts, 'node-1', `cat > ${config}`, merged.text)
 }
 
 /** Removes everything that any way of migrating may have left, evha's own files too. */
 function clear(hosts: Hosts, host: string): Promise<string> {
-  return did(
+  return outputOnHost(
     hosts,
     host,
     `systemctl disable -q ev-node 2>/dev/null; systemctl kill -s KILL ev-node 2>/dev/null; systemctl stop ev-node 2>/dev/null
@@ -210,7 +210,7 @@ WantedBy=multi-user.target
 `
 
 async function layHost(hosts: Hosts, host: string): Promise<void> {
-  await did(
+  await outputOnHost(
     hosts,
     host,
     `useradd --system --home-dir /nonexistent --no-create-home --shell /usr/sbin/nologin ev-node &&
@@ -221,15 +221,16 @@ async function layHost(hosts: Hosts, host: string): Promise<void> {
 
 /** Lets node-1 log in to the others, as a copy from host to host needs. */
 async function letFirstIn(hosts: Hosts): Promise<void> {
-  const key = await did(
+  const key = await outputOnHost(
     hosts,
     'node-1',
     'ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519 && cat /root/.ssh/id_ed25519.pub',
   )
   const known = hosts.names.map((host) => addressOf(host)).join('\\|')
   const lines = await run('grep', ['-e', known, join(hostsDir, 'known_hosts')]).ended
-  await did(hosts, 'node-1', 'cat > /root/.ssh/known_hosts', lines.stdout)
-  for (const host of hosts.names.slice(1)) await did(hosts, host, 'cat >> /root/.ssh/authorized_keys', key)
+  await outputOnHost(hosts, 'node-1', 'cat > /root/.ssh/known_hosts', lines.stdout)
+  for (const host of hosts.names.slice(1))
+    await outputOnHost(hosts, host, 'cat >> /root/.ssh/authorized_keys', key)
 }
 
 async function layDa(hosts: Hosts): Promise<void> {
@@ -240,8 +241,8 @@ async function layDa(hosts: Hosts): Promise<void> {
   const standIn = `import { startDa } from '/opt/evha/dist/lab/da/da.js'
 await startDa({ host: '0.0.0.0', port: 7980, blockTimeMs: 1000, logFile: '/var/log/da.log' })
 `
-  await did(hosts, 'da', 'cat > /opt/evha/da.mjs', standIn)
-  await did(
+  await outputOnHost(hosts, 'da', 'cat > /opt/evha/da.mjs', standIn)
+  await outputOnHost(
     hosts,
     'da',
     'cat > /etc/systemd/system/da.service && systemctl daemon-reload',

@@ -3,7 +3,7 @@
 
 import type { Report } from '../../src/run/api.ts'
 import { type Hosts, withHosts } from '../hosts/hosts.ts'
-import { confirm, did, realNode } from '../site/site.ts'
+import { confirm, realNode, runOnHost } from '../site/site.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 
 const evhaMs = 400_000
@@ -55,9 +55,10 @@ await withHosts(
     const replace = confirm(hosts, 'replace')
     row('3 members become 5', await took(hosts, 'replace', hosts.runbook, ...replace))
     const repair = confirm(hosts, 'repair')
-    await did(hosts, 'node-3', `systemctl stop ev-node.service; rm -rf ${home}/*`)
+    await runOnHost(hosts, 'node-3', `systemctl stop ev-node.service; rm -rf ${home}/*`)
     row('a member that has lost its disk', await took(hosts, 'repair', hosts.runbook, 'node-3', ...repair))
-    for (const host of ['node-2', 'node-5']) await did(hosts, host, 'systemctl disable --now ev-node.service')
+    for (const host of ['node-2', 'node-5'])
+      await runOnHost(hosts, host, 'systemctl disable --now ev-node.service')
     const fewer = withSomeNodes(hosts.runbook, 'node-1', 'node-3', 'node-4')
     row('5 members become 3', await took(hosts, 'replace', fewer, ...replace))
   },

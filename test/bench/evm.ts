@@ -17,7 +17,7 @@ import { readRun } from '../../src/run/state/rebuild.ts'
 import type { Replayed } from '../../src/step/facts.ts'
 import { replayMs } from '../../src/steps/migrate/gates/prediction.ts'
 import { type Hosts, withHosts } from '../hosts/hosts.ts'
-import { did, realNode } from '../site/site.ts'
+import { realNode, runOnHost } from '../site/site.ts'
 import {
   type EvmRound,
   farthestOf,
@@ -91,7 +91,7 @@ async function keepLogs(hosts: Hosts, name: string): Promise<void> {
   if (dir === undefined) return
   for (const host of hosts.names) {
     const logged = "journalctl -q -u 'evha-warm-up-*' -u ev-node.service -o short-unix"
-    writeFileSync(`${dir}/${name}-${host}.log`, (await did(hosts, host, logged)).stdout)
+    writeFileSync(`${dir}/${name}-${host}.log`, (await runOnHost(hosts, host, logged)).stdout)
   }
 }
 
@@ -114,7 +114,7 @@ async function replayOn(hosts: Hosts, records: readonly JournalRecord[]): Promis
 
 async function replayedOn(hosts: Hosts, host: string): Promise<Replayed | null> {
   // node-1's unit was the single sequencer's before, and its client lacked nothing.
-  const { stdout } = await did(hosts, host, 'journalctl -q -u ev-node.service -o short-unix')
+  const { stdout } = await runOnHost(hosts, host, 'journalctl -q -u ev-node.service -o short-unix')
   return replayedIn(readLog(stdout))
 }
 

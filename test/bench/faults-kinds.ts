@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Hosts } from '../hosts/hosts.ts'
 import type { Random } from '../sim/random.ts'
 import { committedBlocks, type LoggedBlock } from '../site/raft-logs.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 
 /** The port on which each host offers its node's RPC to the judge. */
 export const rpcForwarded = 7431
@@ -31,8 +31,9 @@ export async function strike(
   if (kind === 'power' || kind === 'all' || kind === 'late')
     return cutPower(hosts, kind, kind === 'power' ? [host] : hosts.names, random, moment)
   await moment()
-  if (kind === 'kill') await did(hosts, host, signal('KILL'))
-  else if (kind === 'freeze') await did(hosts, host, `${signal('STOP')}; sleep 5; ${signal('CONT')} || :`)
+  if (kind === 'kill') await runOnHost(hosts, host, signal('KILL'))
+  else if (kind === 'freeze')
+    await runOnHost(hosts, host, `${signal('STOP')}; sleep 5; ${signal('CONT')} || :`)
   else if (kind === 'blip') {
     await hosts.fault('cut', host)
     await sleep(1_000)
@@ -55,7 +56,7 @@ async function cutPower(
 ) {
   // A usual kernel writes dirty pages within 30 s; that of the test machine may keep them for minutes.
   const first = `${kind === 'late' ? 'systemctl kill -s STOP evha-guard-ev-node; ' : ''}sync -f /`
-  await Promise.all(names.map((host) => did(hosts, host, first)))
+  await Promise.all(names.map((host) => runOnHost(hosts, host, first)))
   await sleep(random.between(3_000, kind === 'power' ? 5_000 : 10_000))
   await moment()
   await hosts.fault('kill', ...names)

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { unit } from '../hosts/found-chain.ts'
 import { type Hosts, homeOf } from '../hosts/hosts.ts'
 import { makesBlocks } from '../site/blocks.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 
 export const intake = '127.0.0.1:9090'
 
@@ -26,13 +26,13 @@ export async function shapeChain(hosts: Hosts, { blockMs, stateBytes }: Chain): 
     printf '[Service]\\nExecStart=ip link set host0 gso_max_segs 1\\n[Install]\\nWantedBy=multi-user.target\\n' > /etc/systemd/system/no-gso.service
     systemctl enable -q --now no-gso`,
   )
-  await did(
+  await runOnHost(
     hosts,
     'node-1',
     `sed -i 's/block_time 1s/block_time ${blockMs}ms/' ${unit}; systemctl daemon-reload; systemctl restart ev-node`,
   )
   await makesBlocks(hosts, 'node-1')
-  await did(hosts, 'node-1', `curl -sf -d @- ${intake}/tx`, `large=${'x'.repeat(stateBytes)}`)
+  await runOnHost(hosts, 'node-1', `curl -sf -d @- ${intake}/tx`, `large=${'x'.repeat(stateBytes)}`)
 }
 
 /** After the migration. A compacted log keeps ten seconds, and a pruned store five minutes. */
@@ -49,7 +49,7 @@ export async function age(hosts: Hosts, { blockMs }: Chain): Promise<void> {
     const edits = settings.map(
       ([key, value]) => `grep -q ' ${key}:' ${config}; sed -i 's/ ${key}:.*/ ${key}: ${value}/' ${config}`,
     )
-    await did(hosts, host, `set -e; ${edits.join('; ')}; sync -f /; systemctl restart ev-node`)
+    await runOnHost(hosts, host, `set -e; ${edits.join('; ')}; sync -f /; systemctl restart ev-node`)
     await makesBlocks(hosts)
   }
   // The node looks every two to four minutes whether a snapshot is due.

@@ -8,7 +8,7 @@ import { Random } from '../sim/random.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { setDisk } from '../site/faults.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Witness } from '../site/witness.ts'
 import { intake } from './faults-old.ts'
 
@@ -26,7 +26,7 @@ const fault =
 const unit =
   (verb: string): Work =>
   (hosts, host) =>
-    did(hosts, host, `systemctl --no-block ${verb} ev-node`)
+    runOnHost(hosts, host, `systemctl --no-block ${verb} ev-node`)
 const disk =
   (what: 'freeze' | 'unfreeze'): Work =>
   async ({ dir }, host) =>

@@ -11,7 +11,7 @@ import { type Hosts, hostsOf, script, withHosts } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
 import { migrates } from '../site/operator.ts'
-import { did, realNode } from '../site/site.ts'
+import { realNode, runOnHost } from '../site/site.ts'
 import type { ClusterJob, Struck } from './faults-cluster.ts'
 import { type FaultKind, faultWords, rpcForwarded } from './faults-kinds.ts'
 import { benchSequences } from './faults-sequences.ts'
@@ -69,7 +69,7 @@ async function strikeOne(hosts: Hosts, main: string | undefined): Promise<Struck
   if (!values.evm) await withRoute(operator)
   const report = await migrates(operator)
   process.stderr.write(`migrated with a gap of ${report.gapMs} ms\n`)
-  await Promise.all(hosts.names.map((host) => did(hosts, host, forwarder)))
+  await Promise.all(hosts.names.map((host) => runOnHost(hosts, host, forwarder)))
   const job: ClusterJob = {
     stateDir: hosts.stateDir,
     wish,

@@ -5,7 +5,7 @@ import type { Hosts } from '../hosts/hosts.ts'
 import { portBehindProxy } from '../hosts/slow-da.ts'
 import type { Random } from '../sim/random.ts'
 import { headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 import { strike } from './faults-kinds.ts'
 import type { Scene } from './finality-scene.ts'
 
@@ -15,7 +15,7 @@ const quietMs = 60_000
 
 async function daHeadAt(hosts: Hosts, port: number): Promise<number> {
   const call = '{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}'
-  const { stdout } = await did(hosts, 'da', `curl -s --noproxy '*' --json '${call}' 127.0.0.1:${port}`)
+  const { stdout } = await runOnHost(hosts, 'da', `curl -s --noproxy '*' --json '${call}' 127.0.0.1:${port}`)
   return Number(/"height":"?([1-9]\d*)/.exec(stdout)?.[1])
 }
 

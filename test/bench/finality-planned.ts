@@ -2,7 +2,7 @@
 
 import { withoutPause } from '../hosts/without-pause.ts'
 import { headOf, leaderOf } from '../site/blocks.ts'
-import { goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { expectReport, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
 import { dataLateMs, fullNode, type Scene } from './finality-scene.ts'
 
 async function stops(
@@ -57,7 +57,7 @@ export async function changeLeaders(scene: Scene, count: number): Promise<void> 
     const next = hosts.names[(hosts.names.indexOf(leader) + 1) % hosts.names.length]
     const [option, host] = k % 2 === 0 ? ['node', leader] : ['leader', next]
     await stops(scene, `restart-${k + 1}-${option}`, hosts.names, () =>
-      runs(hosts, 0, `restart RUNBOOK --${option} ${host}`, 'restart'),
+      expectReport(hosts, 0, `restart RUNBOOK --${option} ${host}`, 'restart'),
     )
   }
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { daClient } from '../../src/evnode/da.ts'
 import { backUp, restore } from '../hosts/backups.ts'
 import { headOf, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 import { fullNode, type Scene } from './finality-scene.ts'
 
 const lagMs = 75_000
@@ -15,7 +15,7 @@ export async function restoreBesideLaggingDa(scene: Scene, isNetworkFrozen: bool
   const { hosts, da, witness, users } = scene
   const beganMs = Date.now()
   // The members would take the lost blocks from it, and no guard would need DA.
-  await did(hosts, fullNode, '! systemctl is-active -q full-node || systemctl stop full-node')
+  await runOnHost(hosts, fullNode, '! systemctl is-active -q full-node || systemctl stop full-node')
   await backUp(hosts, 'old')
   const daHead = await daClient(hosts.openDa, { address: 'http://localhost', timeoutMs: 10_000 }).head()
   if (daHead.kind !== 'ok') throw new Error(`DA names no head: ${daHead.kind}`)

@@ -3,7 +3,7 @@ import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
 import { addressOf, type Hosts } from '../hosts/hosts.ts'
 import { heightOf } from '../site/blocks.ts'
-import { did, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 
 const home = '/root/full'
 const config = `${home}/config/evnode.yaml`
@@ -11,7 +11,7 @@ const config = `${home}/config/evnode.yaml`
 /** A full node of the chain on the host of DA, synced to the head; the runbook names it. Returns its multiaddress. */
 export async function layFullNode(hosts: Hosts, daPath = ''): Promise<string> {
   const on = async (host: string, command: string, stdin = '') =>
-    (await did(hosts, host, command, stdin)).stdout
+    (await runOnHost(hosts, host, command, stdin)).stdout
   const sequencer = '/var/lib/ev-node/config'
   await on(
     'da',

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Hosts } from '../hosts/hosts.ts'
-import { did, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 import { ballastDir, killedFileBytes } from './store-sizes.ts'
 
 const killedAt = 0.6
@@ -17,7 +17,7 @@ function copiedBytes(hosts: Hosts, host: string): number {
 
 /** All that has come over the host's cable. */
 async function receivedBytes(hosts: Hosts, host: string): Promise<number> {
-  const { stdout } = await did(hosts, host, 'cat /proc/net/dev')
+  const { stdout } = await runOnHost(hosts, host, 'cat /proc/net/dev')
   const cables = [...stdout.matchAll(/^ *(\w+): *(\d+)/gm)].filter(([, name]) => name !== 'lo')
   return cables.reduce((sum, [, , bytes]) => sum + Number(bytes), 0)
 }

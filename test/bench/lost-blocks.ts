@@ -1,5 +1,5 @@
 import { ethUrlOf, type Hosts } from '../hosts/hosts.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 
 /** evha's full node on a peer may run while this file exists, and is killed in the window. */
 const permit = '/run/evha/permits/warm-up'
@@ -47,7 +47,7 @@ console.log('from ' + head + ' to ' + Number(await ask('eth_blockNumber', [])))
  * for its head. A client that crashes loses unwritten blocks in the same way.
  */
 export async function takeBlocks(hosts: Hosts, peer: string, lost: number): Promise<void> {
-  await did(hosts, peer, `cat > ${program}`, taking)
+  await runOnHost(hosts, peer, `cat > ${program}`, taking)
   const words = `/opt/evha/node ${program} ${ethUrlOf(peer)} ${lost}`
-  await did(hosts, peer, `systemd-run -q --unit=take-blocks ${words}`)
+  await runOnHost(hosts, peer, `systemd-run -q --unit=take-blocks ${words}`)
 }

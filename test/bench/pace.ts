@@ -6,7 +6,7 @@ import { unit } from '../hosts/found-chain.ts'
 import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { chainOf, heightOf, makesBlocks } from '../site/blocks.ts'
 import { migrates, toFinishGate } from '../site/operator.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import { machine } from './figures.ts'
 
 const measuredMs = 20_000
@@ -26,7 +26,7 @@ for (const tripMs of [0, 60])
     3,
     async (hosts) => {
       if (tripMs > 0) await hosts.far(tripMs / cablesPerTrip)
-      await did(
+      await runOnHost(
         hosts,
         'node-1',
         `sed -i 's/block_time 1s/block_time 100ms/' ${unit}; systemctl daemon-reload; systemctl restart ev-node`,

@@ -4,7 +4,7 @@ import type { Report } from '../../src/run/api.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { peakMbIn } from '../peak-memory.ts'
 import { headOf, makesBlocks } from '../site/blocks.ts'
-import { confirm, did, realNode } from '../site/site.ts'
+import { confirm, realNode, runOnHost } from '../site/site.ts'
 import { keepReport } from './kept-reports.ts'
 import { killDuringCopy } from './killed-copy.ts'
 import { noteRemaining, worstError } from './remaining.ts'
@@ -35,7 +35,7 @@ export async function atTheGate(
   const first = sentSince === null ? ['migrate', hosts.runbook] : ['resume']
   const waiting = await evhaUntil(hosts, 'waiting', ...first).finally(noted)
   if (planned.kind === 'restarted') {
-    await did(hosts, 'node-1', 'systemctl restart ev-node.service')
+    await runOnHost(hosts, 'node-1', 'systemctl restart ev-node.service')
     await makesBlocks(hosts, 'node-1')
   }
   return async () => {

@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util'
 import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { tellsPeak } from '../peak-memory.ts'
-import { did, realNode } from '../site/site.ts'
+import { realNode, runOnHost } from '../site/site.ts'
 import { tableOf } from './figures.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
 import type { Kind, ScaleRound } from './scale-round.ts'
@@ -50,7 +50,7 @@ function withStores(
   const grow = async (hosts: Hosts) => {
     await sizes[size].grow(hosts)
     // The hosts share a disk, so the window would wait for what their set-up has written.
-    await did(hosts, 'node-1', 'sync')
+    await runOnHost(hosts, 'node-1', 'sync')
     await withStores(rest, (others) => work([{ size, hosts }, ...others]))
   }
   return withHosts(3, grow, { set: size, onMs: 900_000, evhaMs: 3_600_000 })

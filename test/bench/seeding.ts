@@ -2,7 +2,7 @@
 // Both use the same hosts and chain in turn, and each round has empty peers.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type Hosts, run, script } from '../hosts/hosts.ts'
-import { did, freshChain, withArena } from './arena.ts'
+import { freshChain, outputOnHost, withArena } from './arena.ts'
 
 const home = '/var/lib/ev-node'
 const kinds = ['direct', 'relay'] as const
@@ -42,7 +42,11 @@ const [mib = '256', rounds = '2'] = process.argv.slice(2)
 await withArena(async (hosts) => {
   await freshChain(hosts, 20)
   // Data that cannot be compressed and that nothing changes, like an old table.
-  await did(hosts, 'node-1', `head -c ${Number(mib) * 1_048_576} /dev/urandom > ${home}/data/ballast`)
+  await outputOnHost(
+    hosts,
+    'node-1',
+    `head -c ${Number(mib) * 1_048_576} /dev/urandom > ${home}/data/ballast`,
+  )
   process.stdout.write(
     `| way | MiB to each of ${hosts.names.length - 1} peers | s, all of the pass | MB/s to all | MB in and out of the workstation |\n|---|---|---|---|---|\n`,
   )

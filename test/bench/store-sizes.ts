@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import type { Hosts } from '../hosts/hosts.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import { addTables } from './badger-tables.ts'
 
 const data = '/var/lib/ev-node/data'
@@ -22,7 +22,7 @@ interface Size {
 const ballast =
   (files: number, fileBytes: number, suffix = 'sst') =>
   (hosts: Hosts) =>
-    did(
+    runOnHost(
       hosts,
       'node-1',
       `mkdir -p ${ballastDir} && cd ${ballastDir} &&
@@ -33,9 +33,9 @@ const ballast =
 
 /** Tables of the real node's own database. */
 const tables = (count: number) => async (hosts: Hosts) => {
-  await did(hosts, 'node-1', 'systemctl stop ev-node.service')
+  await runOnHost(hosts, 'node-1', 'systemctl stop ev-node.service')
   addTables(join(hosts.dir, 'm', 'node-1', 'root', data, 'testapp'), count)
-  await did(
+  await runOnHost(
     hosts,
     'node-1',
     `cd ${data}/testapp && touch -d '1 hour ago' *.sst && chown -R ev-node: . && systemctl start ev-node.service`,

@@ -18,8 +18,8 @@ import { addressOf, ethUrlOf, type Hosts, script } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { outputOf } from '../output-of.ts'
 import { followerOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
-import { migrates, runs } from '../site/operator.ts'
-import { did, onAll, until } from '../site/site.ts'
+import { expectReport, migrates } from '../site/operator.ts'
+import { onAll, runOnHost, until } from '../site/site.ts'
 import { behindGap, funding, rich } from './behind-gap.ts'
 import type { WalletCount } from './wallet-main.ts'
 
@@ -38,12 +38,14 @@ interface Answer {
 const call = (method: string, ...params: unknown[]) => ({ jsonrpc: '2.0', id: 1, method, params })
 
 async function ask<T = Answer>(hosts: Hosts, body: unknown, url = proxy): Promise<T> {
-  return JSON.parse((await did(hosts, 'da', `curl -s --json @- ${url}`, JSON.stringify(body))).stdout) as T
+  return JSON.parse(
+    (await runOnHost(hosts, 'da', `curl -s --json @- ${url}`, JSON.stringify(body))).stdout,
+  ) as T
 }
 
 /** Clients with a program that can be replaced, and the proxy. */
 export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> {
-  await did(
+  await runOnHost(
     hosts,
     'node-1',
     `sed -i 's/block_time 1s/block_time ${blockTime} --evnode.node.scrape_interval 200ms/' ${unit}; systemctl stop ev-node`,
@@ -53,7 +55,7 @@ export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> 
     `cp /usr/local/bin/ev-reth ${program}; sed -i 's|/usr/local/bin/ev-reth node|${program} node ${flags}|; /^Restart=/i Environment=RUST_LOG=warn' /etc/systemd/system/ev-reth.service
     systemctl daemon-reload; systemctl restart ev-reth; until ss -Hltn | grep -q :8545; do sleep 1; done; sync -f /`,
   )
-  await did(hosts, 'node-1', 'systemctl start ev-node')
+  await runOnHost(hosts, 'node-1', 'systemctl start ev-node')
   await makesBlocks(hosts, 'node-1')
   appendFileSync(hosts.runbook, 'raft: { waiveSlowerBlocks: bench }\n')
   await withRoute(hosts)
@@ -77,7 +79,7 @@ export async function underWallets(
 }
 
 async function restarts(hosts: Hosts, options: string): Promise<string> {
-  const { nodes = [] } = await runs(hosts, 0, `restart RUNBOOK ${options}`, 'restart')
+  const { nodes = [] } = await expectReport(hosts, 0, `restart RUNBOOK ${options}`, 'restart')
   return `gap ${Math.max(...nodes.map(({ gapMs }) => gapMs))} ms`
 }
 
@@ -108,11 +110,11 @@ const emptyMember =
  */
 async function startArchiveNode(hosts: Hosts, member: string): Promise<void> {
   const [home, ethUrl, address] = ['/root/full', 'http://127.0.0.1:18545', addressOf('da')]
-  const read = async (path: string) => (await did(hosts, member, `cat ${path}`)).stdout
+  const read = async (path: string) => (await runOnHost(hosts, member, `cat ${path}`)).stdout
   const live = await read('/var/lib/ev-node/config/evnode.yaml')
   const evmFlags = (await read(unit)).match(/--evm\.(genesis-hash|fee-recipient)[ =]\w+/g) ?? expect.fail()
-  await did(hosts, member, 'systemctl stop ev-node; systemctl stop ev-reth')
-  await did(
+  await runOnHost(hosts, member, 'systemctl stop ev-node; systemctl stop ev-reth')
+  await runOnHost(
     hosts,
     'da',
     `echo passphrase > /root/passphrase && evm init --home ${home} --chain_id ${hosts.chain} --evnode.node.aggregator=true --evnode.signer.passphrase_file /root/passphrase && rm -rf ${home}/data`,
@@ -135,8 +137,8 @@ async function startArchiveNode(hosts: Hosts, member: string): Promise<void> {
     'p2p.listen_address': `/ip4/${address}/tcp/7676`,
     'p2p.peers': readConfig(live).p2pPeers.join(','),
   })
-  await did(hosts, 'da', `cat > ${home}/config/evnode.yaml`, text)
-  await did(
+  await runOnHost(hosts, 'da', `cat > ${home}/config/evnode.yaml`, text)
+  await runOnHost(
     hosts,
     'da',
     `set -e; cd ${home}; rm -f client/discovery-secret client/known-peers.json client/reth.toml
@@ -166,9 +168,9 @@ async function startArchiveNode(hosts: Hosts, member: string): Promise<void> {
 
 /** Empties a member and repairs it. Returns the donor's name, and the figures. */
 async function repairsEmptied(hosts: Hosts, node: string): Promise<[donor: string, said: string]> {
-  await did(hosts, node, emptyMember)
+  await runOnHost(hosts, node, emptyMember)
   const beganMs = Date.now()
-  const { said } = await runs(hosts, 0, `repair RUNBOOK ${node}`, 'repair')
+  const { said } = await expectReport(hosts, 0, `repair RUNBOOK ${node}`, 'repair')
   await makesBlocks(hosts)
   const [, donor = '', paused] = /client of (\S+) was paused for (\S+ \w+)/.exec(said) ?? expect.fail(said)
   const predicted = /pausing the execution client of \S+ for about (\S+ \w+)/.exec(said)?.[1]
@@ -190,7 +192,7 @@ async function underCrowd(hosts: Hosts): Promise<string> {
   const ended = outputOf(crowd, { says: 'the crowd', timeoutMs: 600_000 })
   let most = 0
   while (crowd.exitCode === null) {
-    const { stdout } = await did(hosts, 'da', askProxy)
+    const { stdout } = await runOnHost(hosts, 'da', askProxy)
     const status = readProxyStatus(stdout)
     const { receipts } = status instanceof WhyNot ? expect.fail(status.why) : status.lanes
     most = Math.max(most, receipts?.running ?? 0)
@@ -214,7 +216,7 @@ async function fillsPool(hosts: Hosts, count: number): Promise<[taken: number, e
 export const beforeMigration: typeof stages = {
   "a flag for the single sequencer's client": async (hosts) => {
     const line = 'restart RUNBOOK --client-flag txpool.max-account-slots=1500'
-    const { gapMs } = await runs(hosts, 0, line, 'restart')
+    const { gapMs } = await expectReport(hosts, 0, line, 'restart')
     await onAll(hosts, 'grep -q slots=1500 /proc/$(pidof client)/cmdline')
     return `gap ${gapMs} ms`
   },
@@ -223,10 +225,10 @@ export const beforeMigration: typeof stages = {
 export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>> = {
   migration: async (hosts) => `gap ${(await migrates(hosts)).gapMs} ms`,
   'leader cut off at a block': faults(10, cutOffAtBlock),
-  "leader's node killed": faults(6, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-node'))),
-  "leader's client killed": faults(5, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-reth'))),
+  "leader's node killed": faults(6, (hosts, leader) => runOnHost(hosts, leader, signal('KILL', 'ev-node'))),
+  "leader's client killed": faults(5, (hosts, leader) => runOnHost(hosts, leader, signal('KILL', 'ev-reth'))),
   "leader's client frozen for 8 s": faults(4, (hosts, leader) =>
-    did(hosts, leader, `${signal('STOP', 'ev-reth')}; sleep 8; ${signal('CONT', 'ev-reth')}`),
+    runOnHost(hosts, leader, `${signal('STOP', 'ev-reth')}; sleep 8; ${signal('CONT', 'ev-reth')}`),
   ),
   "leader's power cut": faults(5, (hosts, leader) =>
     hosts.fault('kill', leader).then(() => hosts.fault('boot', leader)),

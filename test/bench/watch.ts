@@ -8,7 +8,7 @@ import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { startWatcher } from '../hosts/watching.ts'
 import { migrates } from '../site/operator.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import { counted, machine } from './figures.ts'
 
 const minuteMs = 60_000
@@ -36,7 +36,7 @@ journalctl -q -t sshd -t sudo | wc -l`
 const onHosts = (hosts: Hosts) =>
   Promise.all(
     hosts.names.map(async (host) => {
-      const [processes = 0, ticks = 0, logged = 0] = (await did(hosts, host, ofSshd)).stdout
+      const [processes = 0, ticks = 0, logged = 0] = (await runOnHost(hosts, host, ofSshd)).stdout
         .split(/\s/)
         .map(Number)
       return { processes, ticks, logged }
@@ -68,7 +68,7 @@ async function sample(hosts: Hosts, runbooks: readonly string[], minute: number)
 
 const faults: Readonly<Record<string, (hosts: Hosts, host: string, isOver: boolean) => Promise<unknown>>> = {
   'a stopped unit': (hosts, host, isOver) =>
-    did(hosts, host, `systemctl ${isOver ? 'start' : 'stop'} ev-node`),
+    runOnHost(hosts, host, `systemctl ${isOver ? 'start' : 'stop'} ev-node`),
   'a power cut': (hosts, host, isOver) => hosts.fault(isOver ? 'boot' : 'kill', host),
   'a pulled cable': (hosts, host, isOver) => hosts.fault(isOver ? 'join' : 'cut', host),
 }

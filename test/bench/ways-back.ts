@@ -2,8 +2,8 @@ import { expect } from 'vitest'
 import { stopAtBlock } from '../hosts/cut-off-at-block.ts'
 import { addressOf, type Hosts } from '../hosts/hosts.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
-import { ends, goesAlone, killedAfter, migrates, runs, toFinishGate } from '../site/operator.ts'
-import { did, onAll, until } from '../site/site.ts'
+import { expectExit, expectReport, goesAlone, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
+import { onAll, runOnHost, until } from '../site/site.ts'
 
 // `script/bench wallets back`: edits at a gate, and each way back with an uncommitted block in the client of node-1.
 
@@ -15,7 +15,7 @@ async function letsSourceLead(hosts: Hosts): Promise<void> {
   await until('the lead of node-1', async () => {
     const leader = await leaderOf(hosts)
     if (leader === 'node-1') return true
-    await did(hosts, leader, `echo ${addressOf('node-1')}/5001 > /run/evha/guard/successor; sleep 8`)
+    await runOnHost(hosts, leader, `echo ${addressOf('node-1')}/5001 > /run/evha/guard/successor; sleep 8`)
     return makesBlocks(hosts).then(() => undefined)
   })
 }
@@ -27,14 +27,14 @@ let rewinds = 0
 /** The runs' notes on node-1 show that the client really was ahead. */
 async function wentAlone(hosts: Hosts, { run }: { readonly run: string }): Promise<string> {
   await makesBlocks(hosts, 'node-1')
-  const { stdout } = await did(hosts, 'node-1', 'find /var/lib/evha -name rewound | wc -l')
+  const { stdout } = await runOnHost(hosts, 'node-1', 'find /var/lib/evha -name rewound | wc -l')
   expect(Number(stdout)).toBeGreaterThan(rewinds)
   rewinds = Number(stdout)
   return downtimesOf(hosts, run)
 }
 
 async function downtimesOf(hosts: Hosts, run: string): Promise<string> {
-  const { standstills } = await runs(hosts, 0, `report ${run}`)
+  const { standstills } = await expectReport(hosts, 0, `report ${run}`)
   return standstills.map(({ endedBy, durationMs }) => `${endedBy} ${durationMs} ms`).join(', ')
 }
 
@@ -54,13 +54,13 @@ const recovers = (meanwhile: (hosts: Hosts) => Promise<unknown>) => async (hosts
 
 export const waysBack: Readonly<Record<string, (hosts: Hosts) => Promise<string>>> = {
   'migration with an edit at its gate': async (hosts) => {
-    await ends(hosts, 4, 'migrate RUNBOOK')
-    await did(
+    await expectExit(hosts, 4, 'migrate RUNBOOK')
+    await runOnHost(
       hosts,
       'node-1',
       `echo '# managed' >> ${unit}; sed -i 's/max_submit_attempts:.*/max_submit_attempts: 55/' ${config}`,
     )
-    expect((await ends(hosts, 4, 'resume', ...toFinishGate)).said).toContain(
+    expect((await expectExit(hosts, 4, 'resume', ...toFinishGate)).said).toContain(
       'da.max_submit_attempts 30 -> 55',
     )
     const { gapMs } = await migrates(hosts, 'resume', toFinishGate)
@@ -70,7 +70,7 @@ export const waysBack: Readonly<Record<string, (hosts: Hosts) => Promise<string>
   rollback: rollsBack,
   'cutover, killed after an edit and resumed': async (hosts) => {
     await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
-    await did(hosts, 'node-1', `echo '{ broken' >> ${config}`)
+    await runOnHost(hosts, 'node-1', `echo '{ broken' >> ${config}`)
     await makesBlocks(hosts, 'node-1')
     const { gapMs, said } = await migrates(hosts, 'resume', toFinishGate)
     expect(said).toContain(`${config}.evha-edited`)
@@ -81,7 +81,7 @@ export const waysBack: Readonly<Record<string, (hosts: Hosts) => Promise<string>
     await makesBlocks(hosts, ...peers)
     await killedAfter(hosts, 'moveRaftDirs', 'rollback', 'rollback', 'unseen')
     await makesBlocks(hosts, 'node-1')
-    return wentAlone(hosts, await runs(hosts, 5, 'resume'))
+    return wentAlone(hosts, await expectReport(hosts, 5, 'resume'))
   },
   'third rollback': (hosts) => migrates(hosts, 'migrate RUNBOOK', toFinishGate).then(() => rollsBack(hosts)),
   'rollback of a healthy cluster': async (hosts) => {
@@ -89,18 +89,18 @@ export const waysBack: Readonly<Record<string, (hosts: Hosts) => Promise<string>
     return downtimesOf(hosts, (await goesAlone(hosts, 'rollback', 'rollback')).run)
   },
   'recovery beside a quorum': recovers(() => Promise.resolve()),
-  'recovery without a quorum': recovers((hosts) => did(hosts, 'node-3', 'systemctl stop ev-node')),
+  'recovery without a quorum': recovers((hosts) => runOnHost(hosts, 'node-3', 'systemctl stop ev-node')),
   'recovery of node-1 alone': async (hosts) => {
     await migrates(hosts)
     await letsSourceLead(hosts)
     // The others lose their link too, so that no block exists only on the lost hosts.
-    await did(hosts, 'node-2', `iptables -I INPUT -s ${addressOf('node-3')} -j DROP`)
+    await runOnHost(hosts, 'node-2', `iptables -I INPUT -s ${addressOf('node-3')} -j DROP`)
     await stopAtBlock(hosts, 'node-1')
     await hosts.fault('kill', ...peers)
     const said = await wentAlone(hosts, await goesAlone(hosts, `recover RUNBOOK --lost ${peers}`, 'recover'))
     for (const peer of peers) {
       await hosts.fault('boot', peer)
-      await ends(hosts, 0, `recover RUNBOOK${peer === 'node-2' ? ' --lost node-3' : ''}`, 'recover')
+      await expectExit(hosts, 0, `recover RUNBOOK${peer === 'node-2' ? ' --lost node-3' : ''}`, 'recover')
     }
     return said
   },

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Lab } from './lab.ts'
 
 /** A node does not roll back this many blocks by itself. */
@@ -20,11 +20,11 @@ export async function goesAstray(lab: Lab, node: string): Promise<void> {
     '--evnode.p2p.listen_address=/ip4/127.0.0.13/tcp/0',
     '--evnode.da.address=http://127.0.0.1:9',
   ]
-  await did(lab, node, 'systemctl stop ev-node.service')
+  await runOnHost(lab, node, 'systemctl stop ev-node.service')
   // An execution client counts time in whole seconds: within one second, it builds the same empty blocks as the others.
   await makesBlocks(lab, await leaderOf(lab))
   await sleep(1_000)
-  await did(
+  await runOnHost(
     lab,
     node,
     `: > astray.log

@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { makesBlocks } from '../site/blocks.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Lab } from './lab.ts'
 
 /** Changes the runbook's window settings, so that a test need not wait for the defaults. */
@@ -21,7 +21,7 @@ export function setWindow(lab: Lab, window: Readonly<Record<string, number>>): v
 
 /** Two blocks a second, for tests in which a busy machine would not keep up with ten. */
 export async function slowDown(lab: Lab): Promise<void> {
-  await did(
+  await runOnHost(
     lab,
     'node-1',
     `sed -i 's/block_time 100ms/block_time 500ms/' etc/systemd/system/ev-node.service

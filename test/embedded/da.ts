@@ -6,7 +6,7 @@ import { labControl } from '../../lab/control.ts'
 import type { DaManner } from '../../lab/da/methods.ts'
 import { type ConfigChanges, mergeConfig } from '../../src/evnode/config/config.ts'
 import { includesHead } from '../site/blocks.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Lab } from './lab.ts'
 
 export const configFile = (lab: Lab, node: string) =>
@@ -27,6 +27,6 @@ export async function sequencerWith(lab: Lab, settings: ConfigChanges = {}): Pro
       ...settings,
     }).text,
   )
-  await did(lab, 'node-1', 'systemctl restart ev-node.service')
+  await runOnHost(lab, 'node-1', 'systemctl restart ev-node.service')
   await includesHead(lab, ['node-1'])
 }

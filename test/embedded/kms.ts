@@ -9,7 +9,7 @@ import { expect } from 'vitest'
 import { hostFiles } from '../../lab/layout.ts'
 import { openSigner, privateKeyOf } from '../../lab/standin/keys.ts'
 import { trialChain } from '../../src/evnode/unit/signing-trial.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Lab } from './lab.ts'
 
 const arn = 'arn:aws:kms:eu-west-1:111122223333:key/of-the-test'
@@ -62,7 +62,7 @@ export async function intoKms(lab: Lab): Promise<TestKms> {
   writeFileSync(lab.runbook, readFileSync(lab.runbook, 'utf8').replace(/^ *passphraseFile:.*\n/gm, ''))
   rmSync(join(home, 'config', 'signer.json'))
   for (const { dir } of lab.hosts) rmSync(hostFiles(dir).passphrase)
-  await did(lab, 'node-1', 'systemctl daemon-reload && systemctl restart ev-node.service')
+  await runOnHost(lab, 'node-1', 'systemctl daemon-reload && systemctl restart ev-node.service')
   const answers = () =>
     fetch(`http://${lab.hosts[0]?.rpc}/health/live`).then(
       ({ ok }) => ok,

@@ -1,13 +1,15 @@
 // Backups of all members, made while they are stopped.
 
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 import { type Hosts, homeOf } from './hosts.ts'
 
 const evha = '/var/lib/evha'
 
 async function whileStopped(hosts: Hosts, command: (home: string) => string): Promise<void> {
   await onAll(hosts, 'systemctl stop ev-node evha-guard-ev-node')
-  await Promise.all(hosts.names.map((host) => did(hosts, host, `${command(homeOf(host))} && sync -f /`)))
+  await Promise.all(
+    hosts.names.map((host) => runOnHost(hosts, host, `${command(homeOf(host))} && sync -f /`)),
+  )
 }
 
 /** Leaves the members stopped. */

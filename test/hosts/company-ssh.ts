@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import { type Hosts, hostsOf, writtenAddressOf } from './hosts.ts'
 
 export const password = "it's a secret"
@@ -19,17 +19,20 @@ export async function asCompany(hosts: Hosts) {
   const text = (file: string) => readFileSync(file, 'utf8')
   const sshd = ['TrustedUserCAKeys /etc/ssh/ca.pub', 'HostCertificate /etc/ssh/host-cert.pub']
   for (const host of hosts.names) {
-    writeFileSync(`${dir}/host.pub`, (await did(hosts, host, 'cat /etc/ssh/ssh_host_ed25519_key.pub')).stdout)
+    writeFileSync(
+      `${dir}/host.pub`,
+      (await runOnHost(hosts, host, 'cat /etc/ssh/ssh_host_ed25519_key.pub')).stdout,
+    )
     keygen('-s', ca, '-h', '-I', host, '-n', writtenAddressOf(host), `${dir}/host.pub`)
     for (const name of ['ca.pub', 'host-cert.pub'])
-      await did(hosts, host, `cat > /etc/ssh/${name}`, text(`${dir}/${name}`))
-    await did(
+      await runOnHost(hosts, host, `cat > /etc/ssh/${name}`, text(`${dir}/${name}`))
+    await runOnHost(
       hosts,
       host,
       "useradd -m staff-1 && chpasswd && echo 'staff-1 ALL=(root) ALL' > /etc/sudoers.d/staff",
       `staff-1:${password}\n`,
     )
-    await did(
+    await runOnHost(
       hosts,
       host,
       'cat > /etc/ssh/sshd_config.d/00-company.conf && systemctl reload ssh',
@@ -63,7 +66,7 @@ for try in 1 2 3; do printf %s "$4" >&2; read -r answer; echo "$try" >> /tmp/fai
 
 /** A wrong password must count as one failed login. */
 export async function failsOnce(hosts: Hosts): Promise<void> {
-  await did(hosts, 'node-3', 'install /dev/stdin /usr/local/bin/sudo', countingSudo)
+  await runOnHost(hosts, 'node-3', 'install /dev/stdin /usr/local/bin/sudo', countingSudo)
   expect((await hosts.evha('check', hosts.runbook)).stdout).toContain('with that password')
-  expect((await did(hosts, 'node-3', 'rm /usr/local/bin/sudo; cat /tmp/failed')).stdout).toBe('1\n')
+  expect((await runOnHost(hosts, 'node-3', 'rm /usr/local/bin/sudo; cat /tmp/failed')).stdout).toBe('1\n')
 }

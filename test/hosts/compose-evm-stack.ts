@@ -2,7 +2,7 @@
 // client. They know each other by their names in Compose, and only the full node's ports are published.
 
 import { labGenesis } from '../../lab/genesis.ts'
-import { did, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 import { stack, standInAs } from './compose-stack.ts'
 import { type Hosts, realEvm } from './hosts.ts'
 
@@ -104,7 +104,7 @@ const project = () => ({
 
 /** The stack on node-1; the other hosts have only Docker. */
 export async function foundEvmStack(hosts: Hosts): Promise<void> {
-  await did(hosts, 'node-1', image(), standInAs('evm', 'evm.js'))
+  await runOnHost(hosts, 'node-1', image(), standInAs('evm', 'evm.js'))
   const files = {
     'genesis.json': JSON.stringify(labGenesis),
     'jwt/jwt.hex': jwtSecret,
@@ -112,9 +112,9 @@ export async function foundEvmStack(hosts: Hosts): Promise<void> {
     'docker-compose.yml': JSON.stringify(project()),
   }
   for (const [name, text] of Object.entries(files))
-    await did(hosts, 'node-1', `install -D -m 600 /dev/stdin ${stack.folder}/${name}`, text)
+    await runOnHost(hosts, 'node-1', `install -D -m 600 /dev/stdin ${stack.folder}/${name}`, text)
   // The sequencer gets a lower address than its client, which would take that address if both were restarted.
-  await did(
+  await runOnHost(
     hosts,
     'node-1',
     `cd ${stack.folder} && docker compose up -d ${stack.service} && docker compose up -d`,

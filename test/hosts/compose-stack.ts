@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { loadRunbook } from '../../src/runbook/load.ts'
 import { recipe } from '../documented.ts'
-import { did, realNode, until } from '../site/site.ts'
+import { realNode, runOnHost, until } from '../site/site.ts'
 import { addressOf, type Hosts, hostsDir } from './hosts.ts'
 
 /** A project of Docker Compose as chains use it: DA and one sequencer, made from the stand-in. */
@@ -119,14 +119,14 @@ networks:
 
 /** Starts the project on node-1 and waits for its first blocks. */
 export async function foundStack(hosts: Hosts): Promise<void> {
-  await did(hosts, 'node-1', image(), standIn)
-  await did(
+  await runOnHost(hosts, 'node-1', image(), standIn)
+  await runOnHost(
     hosts,
     'node-1',
     `mkdir -p ${stack.folder} && cat > ${stack.folder}/docker-compose.yml`,
     composeText(hosts.chain),
   )
-  await did(hosts, 'node-1', `cd ${stack.folder} && docker compose up -d`)
+  await runOnHost(hosts, 'node-1', `cd ${stack.folder} && docker compose up -d`)
   await until('blocks of the container', async () => {
     const { stdout, stderr } = await hosts.on(
       'node-1',
@@ -186,7 +186,7 @@ async function openTokens(hosts: Hosts, host: string): Promise<string[]> {
 export async function expectConfined(hosts: Hosts, host: string): Promise<void> {
   const mounts =
     '{{range .Mounts}}{{.Source}}={{.RW}} {{end}}{{index .HostConfig.LogConfig.Config "max-size"}}'
-  const { stdout } = await did(hosts, host, `docker inspect --format '${mounts}' ev-node-member`)
+  const { stdout } = await runOnHost(hosts, host, `docker inspect --format '${mounts}' ev-node-member`)
   expect(stdout.trim().split(' ').sort(), host).toEqual(
     [
       '/etc/ev-node=false',
@@ -206,9 +206,9 @@ const sshOf = ({ login }: Hosts, host: string) => `${login}@${addressOf(host)}`
 /** When each container of the project was started. */
 export const startTimes = async (hosts: Hosts) => {
   const inspect = "docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)"
-  return (await did(hosts, 'node-1', `cd ${stack.folder} && ${inspect}`)).stdout
+  return (await runOnHost(hosts, 'node-1', `cd ${stack.folder} && ${inspect}`)).stdout
 }
 
 /** Runs a command in the project's folder, and returns its output. */
 export const inProject = async (hosts: Hosts, command: string): Promise<string> =>
-  (await did(hosts, 'node-1', `cd ${stack.folder} && ${command}`)).stdout
+  (await runOnHost(hosts, 'node-1', `cd ${stack.folder} && ${command}`)).stdout

@@ -1,4 +1,4 @@
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import { addressOf, type Hosts } from './hosts.ts'
 
 const dropBlocks = `iptables -A OUTPUT -p tcp --dport 5001 -m string --algo kmp --hex-string '|a4|Type|00|' -j DROP`
@@ -6,7 +6,7 @@ const dropBlocks = `iptables -A OUTPUT -p tcp --dport 5001 -m string --algo kmp 
 /** The partition begins with the packet that has a block, so the leader's client has executed that block. Wallets still reach it. */
 export function cutOffAtBlock(hosts: Hosts, leader: string, waitSeconds = 0.7) {
   const others = hosts.names.filter((name) => name !== leader).map(addressOf)
-  return did(
+  return runOnHost(
     hosts,
     leader,
     `${dropBlocks}; sleep ${waitSeconds}
@@ -16,7 +16,7 @@ export function cutOffAtBlock(hosts: Hosts, leader: string, waitSeconds = 0.7) {
 
 /** The leader's node ends with such a block in its client. It does not start again, so no guard rewinds that client. */
 export const stopAtBlock = (hosts: Hosts, leader: string) =>
-  did(
+  runOnHost(
     hosts,
     leader,
     `${dropBlocks}; sleep 2.2; iptables -A OUTPUT -p tcp --dport 5001 -j DROP

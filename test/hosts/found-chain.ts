@@ -1,7 +1,7 @@
 import { mergeConfig } from '../../src/evnode/config/config.ts'
 import { blockBelow } from '../documented.ts'
 import { heightOf } from '../site/blocks.ts'
-import { did, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 import { foundClients } from './found-clients.ts'
 import { type Application, addressOf, type Hosts, type Wish } from './hosts.ts'
 import { laySlowDa, portBehindProxy } from './slow-da.ts'
@@ -30,7 +30,7 @@ export const permitDropIn = `${unit}.d/90-evha-permit.conf`
 
 /** Makes home, key and genesis of the chain on node-1. */
 export async function beginChain(hosts: Hosts): Promise<void> {
-  await did(
+  await runOnHost(
     hosts,
     'node-1',
     `install -d -o ev-node -g ev-node -m 750 ${home} &&
@@ -61,7 +61,7 @@ export async function foundChain(hosts: Hosts, { intake, slowDa, fresh }: Wish =
   const clientFlags = hosts.application.name === 'evm' ? await foundClients(hosts) : ''
   await beginChain(hosts)
   const config = `${home}/config/evnode.yaml`
-  const { stdout } = await did(hosts, 'node-1', `cat ${config}`)
+  const { stdout } = await runOnHost(hosts, 'node-1', `cat ${config}`)
   const merged = mergeConfig(stdout, {
     'node.aggregator': true,
     'node.block_time': '1s',
@@ -73,15 +73,20 @@ export async function foundChain(hosts: Hosts, { intake, slowDa, fresh }: Wish =
     'p2p.listen_address': `/ip4/${clientFlags === '' ? '0.0.0.0' : addressOf('node-1')}/tcp/7676`,
     'signer.signer_path': `${home}/config`,
   })
-  await did(hosts, 'node-1', `cat > ${config}`, merged.text)
-  await did(
+  await runOnHost(hosts, 'node-1', `cat > ${config}`, merged.text)
+  await runOnHost(
     hosts,
     'node-1',
     `cat > ${unit}`,
     unitText(hosts.application, intake === undefined ? clientFlags : ` --kv-endpoint ${intake}`),
   )
-  await did(hosts, 'node-1', `mkdir -p ${dropIn.replace(/\/[^/]*$/, '')} && cat > ${dropIn}`, dropInText)
-  await did(hosts, 'node-1', 'systemctl daemon-reload && systemctl enable -q --now ev-node.service')
+  await runOnHost(
+    hosts,
+    'node-1',
+    `mkdir -p ${dropIn.replace(/\/[^/]*$/, '')} && cat > ${dropIn}`,
+    dropInText,
+  )
+  await runOnHost(hosts, 'node-1', 'systemctl daemon-reload && systemctl enable -q --now ev-node.service')
   await until('blocks of the single sequencer', async () =>
     ((await heightOf(hosts, 'node-1')) ?? 0) >= 3 ? true : undefined,
   )
@@ -96,11 +101,11 @@ const memoryLimit = 'GOMEMLIMIT=4GiB'
 /** `script/hosts` gives every host the node: a file, or a mount of the real one. */
 function removeNode(hosts: Hosts, host: string): Promise<unknown> {
   const path = `/usr/local/bin/${hosts.application.name}`
-  return did(hosts, host, `! mountpoint -q ${path} || umount ${path}; rm ${path}`)
+  return runOnHost(hosts, host, `! mountpoint -q ${path} || umount ${path}; rm ${path}`)
 }
 
 function prepare(hosts: Hosts, host: string): Promise<unknown> {
-  return did(
+  return runOnHost(
     hosts,
     host,
     // The hosts share this machine's clock, which no test may set.
@@ -117,7 +122,7 @@ function prepare(hosts: Hosts, host: string): Promise<unknown> {
 export const operator = { name: 'ops', sudoers: '/etc/sudoers.d/evha' } as const
 
 function layOperator(hosts: Hosts, host: string): Promise<unknown> {
-  return did(
+  return runOnHost(
     hosts,
     host,
     `useradd --create-home --shell "$(command -v tcsh || echo /bin/bash)" ${operator.name} &&
@@ -172,8 +177,8 @@ async function startDa(hosts: Hosts, slowDa?: Wish['slowDa']): Promise<void> {
   const command = real
     ? `/usr/local/bin/local-da -listen-all -port ${port} -block-time 1s`
     : '/opt/evha/node /opt/evha/da.mjs'
-  await did(hosts, 'da', 'cat > /opt/evha/da.mjs', standInDa(port))
-  await did(
+  await runOnHost(hosts, 'da', 'cat > /opt/evha/da.mjs', standInDa(port))
+  await runOnHost(
     hosts,
     'da',
     `cat > ${units}/da.service && systemctl daemon-reload && systemctl start da.service`,

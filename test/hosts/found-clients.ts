@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { peerFlags } from '../../lab/execution/command-line.ts'
 import { labGenesis } from '../../lab/genesis.ts'
-import { did, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 import { ethUrlOf, type Hosts } from './hosts.ts'
 
 const genesisFile = '/etc/ev-reth/genesis.json'
@@ -38,11 +38,11 @@ WantedBy=multi-user.target
 
 async function installClient(hosts: Hosts, host: string): Promise<void> {
   const secret = `${randomBytes(32).toString('hex')}\n`
-  await did(hosts, host, `install -o root -g ev-node -m 640 /dev/stdin ${jwtSecretFile}`, secret)
-  await did(hosts, host, `install -D -m 644 /dev/stdin ${genesisFile}`, JSON.stringify(labGenesis))
+  await runOnHost(hosts, host, `install -o root -g ev-node -m 640 /dev/stdin ${jwtSecretFile}`, secret)
+  await runOnHost(hosts, host, `install -D -m 644 /dev/stdin ${genesisFile}`, JSON.stringify(labGenesis))
   const unit = '/etc/systemd/system/ev-reth.service'
-  await did(hosts, host, `install -d ${dataDir} && cat > ${unit}`, unitText(host))
-  await did(hosts, host, 'systemctl daemon-reload && systemctl enable -q --now ev-reth.service')
+  await runOnHost(hosts, host, `install -d ${dataDir} && cat > ${unit}`, unitText(host))
+  await runOnHost(hosts, host, 'systemctl daemon-reload && systemctl enable -q --now ev-reth.service')
 }
 
 const asking = `const answer = await fetch(process.argv[1], {

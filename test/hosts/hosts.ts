@@ -9,7 +9,7 @@ import { heldToSchema } from '../json-held.ts'
 import { type Ended, outputOf } from '../output-of.ts'
 import { noteIfFault } from '../site/faults.ts'
 import { keepLogs, withLogs } from '../site/keep-logs.ts'
-import { did, type Site } from '../site/site.ts'
+import { runOnHost, type Site } from '../site/site.ts'
 import { Witness } from '../site/witness.ts'
 import { foundEvmStack } from './compose-evm-stack.ts'
 import { foundStack } from './compose-stack.ts'
@@ -167,7 +167,7 @@ export async function startHosts(
       writeFileSync(hosts.runbook, runbookOf(hosts, wish.bare === true))
     }
     // An operator's hosts have had their files for a long time.
-    await Promise.all(hosts.names.map((host) => did(hosts, host, 'sync -f / /var/lib')))
+    await Promise.all(hosts.names.map((host) => runOnHost(hosts, host, 'sync -f / /var/lib')))
     return [hosts, down]
   } catch (thrown) {
     await withLogs(thrown, hosts)

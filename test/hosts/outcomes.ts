@@ -6,8 +6,8 @@ import { types } from '../fixes.ts'
 import { chainOf, followerOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { GuardJournals } from '../site/guard-actions.ts'
 import type { Stage } from '../site/journey.ts'
-import { blocker, check, ends, toTheEnd } from '../site/operator.ts'
-import { did, onAll, until } from '../site/site.ts'
+import { blocker, check, expectExit, toTheEnd } from '../site/operator.ts'
+import { onAll, runOnHost, until } from '../site/site.ts'
 import { addressOf, type Hosts, hostsOf } from './hosts.ts'
 import { txUrl, usersThrough, withRoute } from './users.ts'
 
@@ -29,15 +29,15 @@ const slowHandOvers = async (hosts: Hosts) =>
 export function outcomeStages(stage: Stage<Hosts>): void {
   stage('the proxy cannot reach the leader: the first command moves the lead', async (hosts) => {
     await withRoute(hosts)
-    await ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
+    await expectExit(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
     const cut = `OUTPUT -d ${addressOf(await leaderOf(hosts))} -p tcp -m multiport --dports 9090,8331 -j DROP`
-    await did(hosts, 'da', `iptables -I ${cut}`)
+    await runOnHost(hosts, 'da', `iptables -I ${cut}`)
     await until('a request that waits', async () => !(await isServed(hosts)) || undefined)
     const { cause } = await check(hosts)
     expect(cause?.id).toBe('users-unserved')
     await types(hosts, cause?.cure ?? '')
     expect(await isServed(hosts)).toBe(true)
-    await did(hosts, 'da', `iptables -D ${cut}`)
+    await runOnHost(hosts, 'da', `iptables -D ${cut}`)
     expect((await check(hosts)).blockers).toEqual([])
   })
 
@@ -74,7 +74,7 @@ export function outcomeStages(stage: Stage<Hosts>): void {
 
   stage("the running leader's store is deleted: the printed repair mends it", async (hosts) => {
     const leader = await leaderOf(hosts)
-    await did(hosts, leader, 'rm -r /var/lib/ev-node/data')
+    await runOnHost(hosts, leader, 'rm -r /var/lib/ev-node/data')
     const { host, cure } = await blocker(hosts, /could not start again without its store/)
     expect(host).toBe(leader)
     await types(hosts, cure)
@@ -84,7 +84,7 @@ export function outcomeStages(stage: Stage<Hosts>): void {
   stage("a follower's Raft log is zeroed after its second page: repair finds the way", async (hosts) => {
     const follower = await followerOf(hosts)
     const zeroes = 'fallocate --punch-hole --offset 8192 --length 1G /var/lib/ev-node/raft/raft-log.db'
-    await did(hosts, follower, `systemctl stop ev-node; ${zeroes}; systemctl start ev-node || :`)
+    await runOnHost(hosts, follower, `systemctl stop ev-node; ${zeroes}; systemctl start ev-node || :`)
     await types(hosts, (await blocker(hosts, /down or does not vote|exits at every start/)).cure)
     await makesBlocks(hosts)
   })
@@ -92,7 +92,7 @@ export function outcomeStages(stage: Stage<Hosts>): void {
 
 /** The guards do not judge the pace here, so the operator must. */
 export function slowLinkStages(stage: Stage<Hosts>): void {
-  stage('the migration', (hosts) => ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd))
+  stage('the migration', (hosts) => expectExit(hosts, 0, 'migrate RUNBOOK', ...toTheEnd))
 
   stage("the leader's link is slow: check blocks, and its command brings the pace back", async (given) => {
     const hosts = hostsOf(given.names.length, given.stateDir, { env: { EVHA_ANY_PACE: '' }, evhaMs: 600_000 })

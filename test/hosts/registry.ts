@@ -1,14 +1,14 @@
 // Images from a registry and the operator's own, on hosts with Docker's classic store and with containerd's.
 
 import { expect } from 'vitest'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import { addressOf, type Hosts } from './hosts.ts'
 
 export const registry = `${addressOf('da')}:5000`
 export const tag = `${registry}/ev-node:main`
 
 export async function startRegistry(hosts: Hosts): Promise<void> {
-  await did(
+  await runOnHost(
     hosts,
     'da',
     `cat > /root/registry.yml; systemctl stop docker-registry test-registry
@@ -18,7 +18,7 @@ systemd-run -q --collect --unit=test-registry docker-registry serve /root/regist
 }
 
 export const hasContainerdStore = async (hosts: Hosts, host: string): Promise<boolean> =>
-  (await did(hosts, host, 'docker info')).stdout.includes('io.containerd.snapshotter.v1')
+  (await runOnHost(hosts, host, 'docker info')).stdout.includes('io.containerd.snapshotter.v1')
 
 /** Lets a host's Docker use the registry. Another store takes a restart of Docker, and begins without images. */
 export async function useRegistry(hosts: Hosts, host: string, store?: 'classic' | 'containerd') {
@@ -27,7 +27,7 @@ export async function useRegistry(hosts: Hosts, host: string, store?: 'classic' 
   const restart = `systemctl stop docker.socket docker containerd
 [ ! -d /opt/newer-docker ] || cp -a /opt/newer-docker/usr/*bin /usr/
 systemctl start docker`
-  await did(
+  await runOnHost(
     hosts,
     host,
     `cat > /etc/docker/daemon.json; ${wanted === has ? 'systemctl reload docker' : restart}`,
@@ -50,7 +50,7 @@ docker commit --change 'ENV RELEASE=${number}' $one ${name}; docker rm $one`
 
 /** Moves the tag in the registry, and returns the image's digest. */
 export async function release(hosts: Hosts, number: number): Promise<string> {
-  const { stdout } = await did(
+  const { stdout } = await runOnHost(
     hosts,
     'node-1',
     `${build('example/ev-node:main', number, tag)}; docker push ${tag}`,
@@ -68,7 +68,7 @@ export const choicesIn = (said: string): Record<string, string[]> =>
 
 export async function expectRelease(hosts: Hosts, number: number): Promise<void> {
   for (const host of hosts.names)
-    expect((await did(hosts, host, 'docker exec ev-node-member env')).stdout, host).toContain(
+    expect((await runOnHost(hosts, host, 'docker exec ev-node-member env')).stdout, host).toContain(
       `RELEASE=${number}`,
     )
 }

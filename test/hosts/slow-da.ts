@@ -3,7 +3,7 @@
 import { build } from 'esbuild'
 import { exchange, type Open } from '../../src/evnode/rpc/exchange.ts'
 import { noteMoment } from '../site/faults.ts'
-import { did, type Site } from '../site/site.ts'
+import { runOnHost, type Site } from '../site/site.ts'
 import { connectOn } from './connect.ts'
 import type { Hosts } from './hosts.ts'
 import type { Landed, Manner, Submission } from './slow-da-calls.ts'
@@ -24,7 +24,7 @@ export async function slowDaProgram(daPort: number, ownPort: number): Promise<st
 }
 
 export async function laySlowDa(site: Site, manner: Partial<Manner>): Promise<void> {
-  await did(
+  await runOnHost(
     site,
     'da',
     `cat > /opt/evha/slow-da.cjs && systemd-run -q --unit=slow-da /opt/evha/node /opt/evha/slow-da.cjs &&

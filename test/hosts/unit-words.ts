@@ -5,7 +5,7 @@ import { variablesOf } from '../../src/evnode/unit/environment.ts'
 import { parseExecLine } from '../../src/evnode/unit/exec-start.ts'
 import { parseUnit } from '../../src/evnode/unit/file.ts'
 import { givenWords, specifiersOf } from '../../src/evnode/unit/surroundings.ts'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Hosts } from './hosts.ts'
 
 const file = `# of this host
@@ -39,9 +39,9 @@ const settings = 'User=ev-node\nLogsDirectory=evha-words\nEnvironment=A=unit "Z=
 /** The words that a process got. */
 async function asGiven(hosts: Hosts, line: string): Promise<readonly string[]> {
   const text = `[Service]\nType=oneshot\n${settings}EnvironmentFile=/etc/words.env\nStandardOutput=truncate:/run/words.out\nExecStart=/usr/bin/printf '<%%s>\\\\0' ${line}\n`
-  await did(hosts, 'node-1', 'cat > /run/systemd/system/words@main.service', text)
-  await did(hosts, 'node-1', 'systemctl daemon-reload && systemctl start words@main.service')
-  const said = await did(hosts, 'node-1', 'base64 -w 0 /run/words.out')
+  await runOnHost(hosts, 'node-1', 'cat > /run/systemd/system/words@main.service', text)
+  await runOnHost(hosts, 'node-1', 'systemctl daemon-reload && systemctl start words@main.service')
+  const said = await runOnHost(hosts, 'node-1', 'base64 -w 0 /run/words.out')
   return Buffer.from(said.stdout, 'base64').toString().split('\0').slice(0, -1)
 }
 
@@ -54,6 +54,6 @@ function asTaken(line: string): readonly string[] {
 }
 
 export async function expectWordsAsSystemd(hosts: Hosts): Promise<void> {
-  await did(hosts, 'node-1', 'cat > /etc/words.env', file)
+  await runOnHost(hosts, 'node-1', 'cat > /etc/words.env', file)
   for (const line of lines) expect(asTaken(line), line).toEqual(await asGiven(hosts, line))
 }

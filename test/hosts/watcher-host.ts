@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { did } from '../site/site.ts'
+import { runOnHost } from '../site/site.ts'
 import type { Hosts } from './hosts.ts'
 
 export const pagerUrl = 'http://127.0.0.1:8099/hook'
@@ -20,7 +20,7 @@ createServer(async (request, response) => {
 /** Gives that host the command `evha`, the runbook in root's home, the key that the runbook names, and a pager's webhook. */
 export async function equipWatcher(hosts: Hosts): Promise<void> {
   const put = (path: string, text: string, mode = '600') =>
-    did(hosts, 'da', `mkdir -p ${dirname(path)} && cat > ${path} && chmod ${mode} ${path}`, text)
+    runOnHost(hosts, 'da', `mkdir -p ${dirname(path)} && cat > ${path} && chmod ${mode} ${path}`, text)
   // Every host has the built evha and its packages already.
   for (const file of ['package.json', 'monitoring/evha.rules.yml'])
     await put(`/opt/evha/${file}`, readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8'), '644')
@@ -29,7 +29,7 @@ export async function equipWatcher(hosts: Hosts): Promise<void> {
     await put(path, readFileSync(path, 'utf8'))
   await put('/root/my-chain.yaml', readFileSync(hosts.runbook, 'utf8'))
   await put('/root/pager.mjs', pager)
-  await did(hosts, 'da', 'systemd-run -q /opt/evha/node /root/pager.mjs')
+  await runOnHost(hosts, 'da', 'systemd-run -q /opt/evha/node /root/pager.mjs')
 }
 
 interface Page {

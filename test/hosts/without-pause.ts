@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
-import { did, onAll, until } from '../site/site.ts'
+import { onAll, runOnHost, until } from '../site/site.ts'
 import type { Hosts } from './hosts.ts'
 
 const wrapper = '/usr/local/sbin/iptables-legacy-restore'
@@ -14,7 +14,7 @@ export const touchWrapperDir = (hosts: Hosts) => onAll(hosts, `touch ${dirname(w
 export async function withoutPause<T>(hosts: Hosts, work: () => Promise<T>): Promise<T> {
   await until('another leader than node-1', async () => {
     if ((await leaderOf(hosts)) !== 'node-1') return true
-    await did(hosts, 'node-1', 'systemctl restart ev-node')
+    await runOnHost(hosts, 'node-1', 'systemctl restart ev-node')
     return makesBlocks(hosts).then(() => undefined)
   })
   const program = `#!/bin/sh\\nsed "s/-m owner/-m missing/" | /usr/sbin/iptables-legacy-restore "$@"\\n`

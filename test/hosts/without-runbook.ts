@@ -5,8 +5,8 @@ import { loadRunbook } from '../../src/runbook/load.ts'
 import { writes } from '../fixes.ts'
 import { leaderOf } from '../site/blocks.ts'
 import type { Stage } from '../site/journey.ts'
-import { check, ends, migrates, runs } from '../site/operator.ts'
-import { did, onAll } from '../site/site.ts'
+import { check, expectExit, expectReport, migrates } from '../site/operator.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 import { writeRunbook } from './compose-stack.ts'
 import { addressOf, type Hosts } from './hosts.ts'
 import { unnoticed, withRoute } from './users.ts'
@@ -16,7 +16,7 @@ const old = '10.78.0.33'
 
 export function withoutRunbook(stage: Stage<Hosts>): void {
   stage('the sequencer becomes a cluster, which then gets a proxy', async (hosts) => {
-    await did(hosts, 'node-3', `ip addr add ${old}/24 dev host0`)
+    await runOnHost(hosts, 'node-3', `ip addr add ${old}/24 dev host0`)
     await writes({ 'nodes.2.address': old })(hosts, '')
     await migrates(hosts)
     await withRoute(hosts)
@@ -42,7 +42,7 @@ export function withoutRunbook(stage: Stage<Hosts>): void {
     const { blockers } = await check(hosts)
     expect(blockers).toMatchObject([{ id: 'proxy-retired' }])
     const line = /traffic: .*\] \}/.exec(blockers[0]?.cure ?? '')?.[0] ?? expect.fail()
-    expect((await ends(hosts, 3, 'replace RUNBOOK', 'replace')).said).toContain(line)
+    expect((await expectExit(hosts, 3, 'replace RUNBOOK', 'replace')).said).toContain(line)
     // An operator's own ssh configuration has the keys.
     const keys = `identityFile: ${hosts.dir}/operator_key, knownHostsFile: ${hosts.dir}/known_hosts`
     appendFileSync(hosts.runbook, `${line.replace(/"(\w+)@(.*?)"/, `{ user: $1, host: $2, ${keys} }`)}\n`)
@@ -50,14 +50,15 @@ export function withoutRunbook(stage: Stage<Hosts>): void {
   })
 
   stage('a member loses its address, takes one replace, and serves the users as leader', async (hosts) => {
-    if ((await leaderOf(hosts)) === 'node-3') await ends(hosts, 0, 'restart RUNBOOK --node node-3', 'restart')
-    await did(hosts, 'node-3', `ip addr del ${old}/24 dev host0; systemctl restart --no-block ev-node`)
+    if ((await leaderOf(hosts)) === 'node-3')
+      await expectExit(hosts, 0, 'restart RUNBOOK --node node-3', 'restart')
+    await runOnHost(hosts, 'node-3', `ip addr del ${old}/24 dev host0; systemctl restart --no-block ev-node`)
     await writes({ 'nodes.2.address': addressOf('node-3') })(hosts, '')
     await unnoticed(hosts, async () => {
-      const report = await runs(hosts, 0, 'replace RUNBOOK', 'replace')
+      const report = await expectReport(hosts, 0, 'replace RUNBOOK', 'replace')
       expect(report).toMatchObject({ outcome: 'replaced', nodesVoting: 3 })
       expect(report.leftBehind.join()).not.toContain('signer.json')
-      await ends(hosts, 0, 'restart RUNBOOK --leader node-3', 'restart')
+      await expectExit(hosts, 0, 'restart RUNBOOK --leader node-3', 'restart')
       expect((await check(hosts)).blockers).toEqual([])
     })
     expect(await leaderOf(hosts)).toBe('node-3')

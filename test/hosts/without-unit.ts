@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { recipe } from '../documented.ts'
-import { did, until } from '../site/site.ts'
+import { runOnHost, until } from '../site/site.ts'
 import { unit } from './found-chain.ts'
 import type { Hosts } from './hosts.ts'
 import { home } from './worlds.ts'
@@ -11,7 +11,7 @@ import { home } from './worlds.ts'
  * process, the test installs it, and check passes.
  */
 export async function adoptByUnit(hosts: Hosts): Promise<void> {
-  await did(
+  await runOnHost(
     hosts,
     'node-1',
     `set -e
@@ -40,11 +40,11 @@ sleep 3`,
   // The stand-in is a script, so its interpreter is the running program. An operator would notice that too.
   const laid = readFileSync(file, 'utf8').replace(/\/opt\/evha\/node \S+/, '/usr/local/bin/testapp')
   const pid = /kill -INT (\d+)/.exec(written.stderr)?.[1] ?? ''
-  await did(hosts, 'node-1', `cat > ${unit} && systemctl daemon-reload && kill -INT ${pid}`, laid)
+  await runOnHost(hosts, 'node-1', `cat > ${unit} && systemctl daemon-reload && kill -INT ${pid}`, laid)
   await until('the end of the process', async () =>
     (await hosts.on('node-1', `test -e /proc/${pid}`)).code === 0 ? undefined : true,
   )
-  await did(hosts, 'node-1', 'systemctl enable -q --now ev-node')
+  await runOnHost(hosts, 'node-1', 'systemctl enable -q --now ev-node')
   await until('the chain under its new unit', async () =>
     (await checked(hosts)).code === 0 ? true : undefined,
   )

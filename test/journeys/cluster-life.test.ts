@@ -13,10 +13,10 @@ import { addressOf } from '../hosts/hosts.ts'
 import { withoutRunbook } from '../hosts/without-runbook.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { check, ends, goesAlone, killedAfter, migrates, runs } from '../site/operator.ts'
+import { check, expectExit, expectReport, goesAlone, killedAfter, migrates } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 
 /** `useradd` and `userdel` keep a backup of their lists, and a lock. */
@@ -48,9 +48,9 @@ journey('cluster life', { setUps }, (stage, setUp) => {
         // Gives each host its own copies of the user lists, so that the comparison starts with them.
         await onAll(hosts, 'useradd --system other && userdel other')
         const before = filesOf(hosts)
-        await ends(threeOf(hosts), 4, 'bootstrap RUNBOOK')
+        await expectExit(threeOf(hosts), 4, 'bootstrap RUNBOOK')
         expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
-        await ends(hosts, 5, 'abort')
+        await expectExit(hosts, 5, 'abort')
         expect(
           Object.keys(changesOf(before, filesOf(hosts))).filter((path) => !keptByUseradd.test(path)),
         ).toEqual([])
@@ -60,7 +60,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
 
     stage('three bare hosts begin a chain with one key', async (hosts) => {
       const three = threeOf(hosts)
-      await ends(three, 0, recipe('evha bootstrap my-chain.yaml'), 'bootstrap')
+      await expectExit(three, 0, recipe('evha bootstrap my-chain.yaml'), 'bootstrap')
       expect(new Set(await onAll(three, `cat ${signer}`)).size).toBe(1)
       expect((await check(three)).findings.map(({ id }) => id)).not.toContain('build-unproved')
       await makesBlocks(three)
@@ -81,15 +81,15 @@ journey('cluster life', { setUps }, (stage, setUp) => {
         await onAll(hosts, 'cd /usr/local/bin; cp testapp usual; ! umount -l testapp || cp usual testapp')
         writeFileSync(`${hosts.stateDir}/other`, buildText('otherState', '/usr/local/bin/usual'))
         expect(
-          (await ends(hosts, 5, `restart RUNBOOK --binary ${buildOf(hosts)}`, 'restart')).said,
+          (await expectExit(hosts, 5, `restart RUNBOOK --binary ${buildOf(hosts)}`, 'restart')).said,
         ).toContain('again with --together')
         await makesBlocks(hosts)
       },
     )
 
     stage('all members take that build at one height, also at blocks of 100 ms', async (hosts) => {
-      await ends(hosts, 0, 'restart RUNBOOK --config node.block_time=100ms', 'restart')
-      await ends(
+      await expectExit(hosts, 0, 'restart RUNBOOK --config node.block_time=100ms', 'restart')
+      await expectExit(
         hosts,
         0,
         recipe('evha restart RUNBOOK --binary ./new-build --together', { './new-build': buildOf(hosts) }),
@@ -104,16 +104,18 @@ journey('cluster life', { setUps }, (stage, setUp) => {
   stage("a drill cuts the leader's network, and all vote again, although systemd reloads", async (hosts) => {
     const leader = await leaderOf(threeOf(hosts))
     const reloads = 'until ip rule | grep -q blackhole; do sleep 0.2; done; systemctl daemon-reload'
-    await did(hosts, leader, `systemd-run -q sh -c '${reloads} && touch /run/reloaded'`)
+    await runOnHost(hosts, leader, `systemd-run -q sh -c '${reloads} && touch /run/reloaded'`)
     const line = recipe('evha drill runbook.yaml --rounds 20 --every 5m --by cut', { 20: '1' })
-    expect((await runs(threeOf(hosts), 0, line, 'drill')).rounds).toMatchObject([{ ok: true, led: true }])
-    await did(hosts, leader, 'test -e /run/reloaded')
+    expect((await expectReport(threeOf(hosts), 0, line, 'drill')).rounds).toMatchObject([
+      { ok: true, led: true },
+    ])
+    await runOnHost(hosts, leader, 'test -e /run/reloaded')
     await makesBlocks(threeOf(hosts))
   })
 
   stage('the lead moves to the member that the operator names', async (hosts) => {
     const next = await followerOf(threeOf(hosts))
-    await ends(
+    await expectExit(
       threeOf(hosts),
       0,
       recipe('evha restart RUNBOOK --leader node-2', { 'node-2': next }),
@@ -124,7 +126,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
 
   stage('all members stop at one height for another block time, and start after the halt', async (hosts) => {
     const three = threeOf(hosts)
-    const { said } = await ends(
+    const { said } = await expectExit(
       three,
       4,
       [
@@ -137,7 +139,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     )
     const last = Math.max(...(await committedBlocks(three)).map(({ height }) => height))
     expect(said).toContain(`halted after block ${last};`)
-    await ends(three, 0, 'resume', 'start')
+    await expectExit(three, 0, 'resume', 'start')
     await onAll(
       three,
       'grep -q 1200ms /var/lib/ev-node/config/evnode.yaml && systemctl -q is-enabled ev-node',
@@ -152,11 +154,11 @@ journey('cluster life', { setUps }, (stage, setUp) => {
         await leaderOf(hosts),
         'INPUT -p tcp -m multiport --dports 5001,7676 --syn -j DROP',
       ]
-      await did(hosts, leader, `iptables -I ${rule}`)
+      await runOnHost(hosts, leader, `iptables -I ${rule}`)
       const { blockers, findings } = await check(threeOf(hosts))
       expect(blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
       expect(findings.find(({ id }) => id === 'link-closed')?.cure).toContain('open TCP 7676')
-      await did(hosts, leader, `iptables -D ${rule}`)
+      await runOnHost(hosts, leader, `iptables -D ${rule}`)
     },
   )
 
@@ -166,7 +168,10 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     expect([await reaches('node-3', 'node-1'), await reaches('node-4', 'node-1')]).toEqual([true, false])
     await killedAfter(hosts, 'goOver', recipe('evha replace runbook.yaml'), 'replace')
     await makesBlocks(hosts, 'node-1')
-    expect(await runs(hosts, 0, 'resume', 'replace')).toMatchObject({ outcome: 'replaced', nodesVoting: 5 })
+    expect(await expectReport(hosts, 0, 'resume', 'replace')).toMatchObject({
+      outcome: 'replaced',
+      nodesVoting: 5,
+    })
     await makesBlocks(hosts)
     // node-4 is a member by its IPv6 address, and connects from its other one.
     expect([await reaches('node-4', 'node-1'), await reaches('da', 'node-5')]).toEqual([true, false])

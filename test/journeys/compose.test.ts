@@ -21,12 +21,12 @@ import { build, choicesIn, expectRelease, release, tag, withRegistry } from '../
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, goesAlone, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
+import { expectExit, goesAlone, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { confirm, did, onAll } from '../site/site.ts'
+import { confirm, onAll, runOnHost } from '../site/site.ts'
 
 const containersOn = async (hosts: Hosts, host: string) =>
-  (await did(hosts, host, 'docker ps --format "{{.Names}}" --filter name=ev-node')).stdout.split('\n')
+  (await runOnHost(hosts, host, 'docker ps --format "{{.Names}}" --filter name=ev-node')).stdout.split('\n')
 
 /** A Docker whose first copy out of a container breaks off. */
 const brokenCopy = `#!/bin/sh
@@ -65,7 +65,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
       code: 4,
       stdout: expect.stringContaining('--confirm save='),
     })
-    await did(hosts, 'node-1', 'install /dev/stdin /usr/local/sbin/docker', brokenCopy)
+    await runOnHost(hosts, 'node-1', 'install /dev/stdin /usr/local/sbin/docker', brokenCopy)
     expect((await attach(hosts, ...saving)).stdout).toContain('unexpected EOF')
     expect(await folder()).toBe(before)
     await inProject(
@@ -93,7 +93,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
   )
 
   stage('Docker alone cannot start the sequencer; without the fence it can', async (hosts) => {
-    await did(hosts, 'node-1', 'systemctl stop ev-node')
+    await runOnHost(hosts, 'node-1', 'systemctl stop ev-node')
     for (const starter of [
       `docker start ${stack.container}`,
       `docker compose up -d --force-recreate --no-deps ${stack.service}`,
@@ -104,7 +104,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
         `ln -s ${loadRunbook(hosts.runbook).source.home} /run/ev-node.door && ${starter} && rm /run/ev-node.door && docker stop ${stack.container}`,
       )
     }
-    await did(hosts, 'node-1', 'systemctl start ev-node')
+    await runOnHost(hosts, 'node-1', 'systemctl start ev-node')
     await makesBlocks(hosts, 'node-1')
   })
 
@@ -132,15 +132,19 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
   stage("Docker is stopped and started on the leader's host, and no user notices", async (hosts) => {
     // DA runs in the Docker of node-1, and would forget its blobs.
     while ((await leaderOf(hosts)) === 'node-1') {
-      await did(hosts, 'node-1', 'systemctl restart ev-node')
+      await runOnHost(hosts, 'node-1', 'systemctl restart ev-node')
       await makesBlocks(hosts)
     }
     const leader = await leaderOf(hosts)
     await unnoticed(hosts, async () => {
       // A member that starts again by itself would start Docker too.
-      await did(hosts, leader, 'systemctl stop docker && sleep 3 && ! systemctl is-active docker ev-node')
-      await did(hosts, leader, "journalctl -t evha-guard | grep -q 'planned hand-over'")
-      await did(hosts, leader, 'systemctl start docker')
+      await runOnHost(
+        hosts,
+        leader,
+        'systemctl stop docker && sleep 3 && ! systemctl is-active docker ev-node',
+      )
+      await runOnHost(hosts, leader, "journalctl -t evha-guard | grep -q 'planned hand-over'")
+      await runOnHost(hosts, leader, 'systemctl start docker')
       await makesBlocks(hosts)
     })
   })
@@ -159,35 +163,37 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
     "a follower's own build and the registry's image have one name: the operator chooses",
     async (hosts) => {
       const digest = await release(hosts, 2)
-      await did(
+      await runOnHost(
         hosts,
         'node-2',
         build("$(docker inspect --format '{{.Config.Image}}' ev-node-member)", 7, tag),
       )
       const ownId = async () =>
-        (await did(hosts, 'node-2', `docker image inspect --format '{{.Id}}' ${tag}`)).stdout.trim()
+        (await runOnHost(hosts, 'node-2', `docker image inspect --format '{{.Id}}' ${tag}`)).stdout.trim()
       const built = await ownId()
       const asked = recipe('evha restart runbook.yaml --image example/ev-node:v2', {
         'example/ev-node:v2': tag,
       })
-      const choices = choicesIn((await ends(hosts, 3, asked, 'restart')).stderr)
+      const choices = choicesIn((await expectExit(hosts, 3, asked, 'restart')).stderr)
       expect(Object.keys(choices)).toEqual(['from the registry', 'from node-2'])
-      await ends(hosts, 5, 'abort')
+      await expectExit(hosts, 5, 'abort')
       const [own = [], pulled = []] = [choices['from node-2'], choices['from the registry']]
 
       if (setUp !== 'compose') {
-        expect((await ends(hosts, 0, own, 'restart')).said).toContain(`from node-2, digest ${built}`)
+        expect((await expectExit(hosts, 0, own, 'restart')).said).toContain(`from node-2, digest ${built}`)
         await expectRelease(hosts, 7)
       }
 
-      expect((await ends(hosts, 4, pulled)).said).toContain(`from the registry, digest ${digest}`)
+      expect((await expectExit(hosts, 4, pulled)).said).toContain(`from the registry, digest ${digest}`)
       // Between the gate and the start, the name that evha has pinned moves to the other image.
-      await did(
+      await runOnHost(
         hosts,
         'node-2',
         `docker tag ${tag} $(sed -n 's/^ *image: "\\(.*\\)"/\\1/p' /opt/ev-node/*.evha-new)`,
       )
-      expect((await ends(hosts, 0, 'resume', 'restart')).said).toMatch(/the guard of \S+ passed the test/)
+      expect((await expectExit(hosts, 0, 'resume', 'restart')).said).toMatch(
+        /the guard of \S+ passed the test/,
+      )
       await expectRelease(hosts, 2)
       expect(await ownId()).toBe(built)
     },
@@ -196,7 +202,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
   // The operator's container has the old image, which may not read what the new one has written.
   stage('a rollback keeps that image: the sequencer runs in the spare container', async (hosts) => {
     const { run } = await goesAlone(hosts, 'rollback', 'rollback')
-    expect((await ends(hosts, 0, `report ${run} --commands`)).said).toContain(
+    expect((await expectExit(hosts, 0, `report ${run} --commands`)).said).toContain(
       'has an older image than the members',
     )
     await makesBlocks(hosts, 'node-1')
@@ -208,9 +214,9 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
   stage(
     'the spare container ends with its unit, and starts after a prune and a moved folder',
     async (hosts) => {
-      await did(hosts, 'node-1', 'systemctl kill --signal=SIGKILL ev-node; systemctl stop ev-node')
+      await runOnHost(hosts, 'node-1', 'systemctl kill --signal=SIGKILL ev-node; systemctl stop ev-node')
       expect(await containersOn(hosts, 'node-1')).not.toContain('ev-node-member-single')
-      await did(
+      await runOnHost(
         hosts,
         'node-1',
         `docker system prune -f && mv ${stack.folder} ${stack.folder}.moved && systemctl start ev-node`,

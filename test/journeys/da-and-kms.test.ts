@@ -19,9 +19,9 @@ import { freePort } from '../openssh/openssh.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { check, ends, killedAfter, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { check, expectExit, expectReport, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
 import { onLab, onlyIf } from '../site/set-ups.ts'
-import { did, invocationOn, onAll } from '../site/site.ts'
+import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 import { witnessToken } from '../site/witness.ts'
 
 const window = 30
@@ -43,7 +43,7 @@ function daAllows(lab: Lab, permission: 'read' | 'write'): void {
 /** Starts the watcher as its printed unit would, and Prometheus with the shipped rules. Both end with the stage. */
 async function monitored(lab: Lab) {
   const port = await freePort()
-  const { stdout } = await ends(
+  const { stdout } = await expectExit(
     lab,
     0,
     recipe('evha watch RUNBOOK --metrics 9464 --print-unit', { 9464: String(port) }),
@@ -83,12 +83,12 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
       await writes({
         [`nodes.${k}.da`]: { address: `${lab.da.address}/${name}`, tokenFile: `${dir}/etc/da-token` },
       })(lab, '')
-      await did(lab, name, 'cat > etc/da-token', tokenOf(name === 'node-3' ? 'node-2' : name))
+      await runOnHost(lab, name, 'cat > etc/da-token', tokenOf(name === 'node-3' ? 'node-2' : name))
     }
     expect((await check(lab)).blockers).toMatchObject([
       { host: 'node-3', what: expect.stringContaining('refuses its token') },
     ])
-    await did(lab, 'node-3', 'cat > etc/da-token', tokenOf('node-3'))
+    await runOnHost(lab, 'node-3', 'cat > etc/da-token', tokenOf('node-3'))
   })
 
   stage('forced inclusion blocks a migration until the runbook waives it', async (lab) => {
@@ -108,18 +108,18 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
     stage('each host proves that the KMS signs for it, with the right key', async (lab) => {
       const kms = await intoKms(lab)
       kms.becomes('refusing')
-      expect((await runs(lab, 1, 'migrate RUNBOOK')).failure?.message).toMatch(
+      expect((await expectReport(lab, 1, 'migrate RUNBOOK')).failure?.message).toMatch(
         /cannot sign with the KMS: .*AccessDeniedException/,
       )
       kms.becomes('another key')
-      expect((await runs(lab, 1, 'resume')).failure?.message).toMatch(
+      expect((await expectReport(lab, 1, 'resume')).failure?.message).toMatch(
         /its KMS key has the address \S+, but the chain's proposer is/,
       )
       kms.becomes('right')
     })
 
   stage('a queue that the seal has left sends the first attempt back', async (lab) => {
-    if (setUp === 'key-file') await ends(lab, 4, 'migrate RUNBOOK')
+    if (setUp === 'key-file') await expectExit(lab, 4, 'migrate RUNBOOK')
     const end = await resumeWith(lab, {
       stopSource: after((context) => {
         handed.queued.give(context, Promise.resolve(7))
@@ -147,18 +147,18 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
   stage('the gate tries the tokens again, and then the chain migrates', async (lab) => {
     const sequencer = await invocationOn(lab, 'node-1')
     daAllows(lab, 'read')
-    expect((await ends(lab, 3, 'resume', ...toFinishGate)).said).toContain('its token may not write')
+    expect((await expectExit(lab, 3, 'resume', ...toFinishGate)).said).toContain('its token may not write')
     expect(await invocationOn(lab, 'node-1')).toBe(sequencer)
     daAllows(lab, 'write')
     const { said } = await migrates(lab, 'resume')
-    expect(said + (await ends(lab, 0, 'report --commands')).said).not.toContain('secret-node')
+    expect(said + (await expectExit(lab, 0, 'report --commands')).said).not.toContain('secret-node')
     expect(withKeyFile(lab)).toEqual(setUp === 'kms' ? [] : lab.names)
     await includesHead(lab)
   })
 
   stage('DA prunes: a member follows it after a restart without evha', async (lab) => {
     expect(await daBecomes(lab, { window })).toBeGreaterThan(window)
-    await did(lab, await followerOf(lab), 'systemctl restart ev-node.service')
+    await runOnHost(lab, await followerOf(lab), 'systemctl restart ev-node.service')
     await makesBlocks(lab)
     await includesHead(lab)
   })
@@ -168,14 +168,14 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
       'a member was away for longer than DA keeps its blocks: the printed cure brings it back',
       async (lab) => {
         const away = await followerOf(lab)
-        await did(lab, away, 'systemctl stop ev-node.service')
+        await runOnHost(lab, away, 'systemctl stop ev-node.service')
         await includesHead(
           lab,
           lab.names.filter((name) => name !== away),
         )
         const then = await daBecomes(lab)
         await expect.poll(() => daBecomes(lab), patient).toBeGreaterThan(then + window)
-        await did(lab, away, 'systemctl start ev-node.service')
+        await runOnHost(lab, away, 'systemctl start ev-node.service')
         // A follower's height holds up nothing of the chain, so the finding only warns.
         const stuck = async () =>
           (await check(lab)).findings.find(({ what }) => what.includes('DA has pruned the next blocks'))
@@ -210,7 +210,7 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
           .not.toEqual([])
 
       const [leader, other] = [await leaderOf(lab), await followerOf(lab)]
-      await did(lab, leader, 'systemctl stop ev-node.service')
+      await runOnHost(lab, leader, 'systemctl stop ev-node.service')
       await expect.poll(() => values('evha_leader_changes_total'), patient).toEqual([1])
       await daBecomes(lab, { silent: true })
       await alerts().toEqual(expect.arrayContaining(['EvhaMemberOut', 'EvhaDaStalled']))
@@ -218,7 +218,7 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
       await expect.poll(() => readFileSync(pages, 'utf8'), patient).toContain('blockerFound da-not-submitted')
       await daBecomes(lab, { silent: false })
       await alerts().toEqual(['EvhaMemberOut'])
-      await did(lab, other, 'systemctl stop ev-node.service')
+      await runOnHost(lab, other, 'systemctl stop ev-node.service')
       await alerts().toContain('EvhaChainDown')
       await onAll(lab, 'systemctl start ev-node.service')
       await alerts().toEqual([])

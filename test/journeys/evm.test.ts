@@ -19,9 +19,9 @@ import { makeBlock } from '../lab/execution/make-block.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { blocker, ends, goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { blocker, expectExit, expectReport, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
 import { onLab } from '../site/set-ups.ts'
-import { did, invocationOn, onAll } from '../site/site.ts'
+import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 
 const withFork = JSON.stringify({ ...labGenesis, config: { ...labGenesis.config, osakaTime: 4e9 } })
 const warmUp = 'evha-warm-up-ev-node.service'
@@ -48,7 +48,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     const atRest = await copyAtRest(lab)
     await slowDown(lab)
     wantCopy(lab, `${clientOf(lab, 'node-1').dataDir}/${database}`)
-    expect((await ends(lab, 3, 'check RUNBOOK')).said).toMatch(
+    expect((await expectExit(lab, 3, 'check RUNBOOK')).said).toMatch(
       /ev-reth\/\S+ is open in the process \d+ .*torn/,
     )
     await writes({ 'execution.copyFrom': atRest })(lab, '')
@@ -60,12 +60,12 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       const before = [await identities(lab), await invocationOn(lab, 'node-1', clientUnit)]
       const failing =
         '#!/bin/sh\ncase "$*" in *.evha/tree/*) echo broken off >&2; exit 9 ;; esac\nexec /bin/mv "$@"\n'
-      await did(lab, 'node-2', 'cat > bin/mv; chmod 755 bin/mv', failing)
-      expect((await ends(lab, 1, 'migrate RUNBOOK')).said).toContain(
+      await runOnHost(lab, 'node-2', 'cat > bin/mv; chmod 755 bin/mv', failing)
+      expect((await expectExit(lab, 1, 'migrate RUNBOOK')).said).toContain(
         'node-2: putting the copy in place ended with exit 9',
       )
-      await did(lab, 'node-2', `rm bin/mv; ! systemctl start ${clientUnit}`)
-      expect((await ends(lab, 4, 'resume')).said).toContain(
+      await runOnHost(lab, 'node-2', `rm bin/mv; ! systemctl start ${clientUnit}`)
+      expect((await expectExit(lab, 4, 'resume')).said).toContain(
         'node-2: its execution client stands on the copied data',
       )
       expect([await identities(lab), await invocationOn(lab, 'node-1', clientUnit)]).toEqual(before)
@@ -76,7 +76,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     let other: RunningClient | undefined
     const end = await resumeWith(lab, {
       stopSource: after(async () => {
-        await did(lab, 'node-2', `systemctl stop ${clientUnit}`)
+        await runOnHost(lab, 'node-2', `systemctl stop ${clientUnit}`)
         const [at, secret] = [clientOf(lab, 'node-2'), '00'.repeat(32)]
         other = await startExecutionClient({
           secret,
@@ -88,7 +88,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     }).finally(() => other?.close())
     expect(end.failure?.message).toMatch(/node-2: its execution client has a different block \d+/)
     expect(end.outcome).toBe('returned')
-    await did(lab, 'node-2', `systemctl start ${clientUnit}`)
+    await runOnHost(lab, 'node-2', `systemctl start ${clientUnit}`)
     await clientAnswers(lab, 'node-2')
     await makesBlocks(lab, 'node-1')
   })
@@ -112,7 +112,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       const before = await units()
       expect(
         (
-          await ends(
+          await expectExit(
             lab,
             5,
             recipe('evha restart RUNBOOK --client-flag txpool.max-account-slots=1000', {
@@ -125,7 +125,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       expect(await units()).toEqual(before)
       const node = await followerOf(lab)
       writeFileSync(clientOf(lab, node).genesisFile, withFork)
-      await did(lab, node, `systemctl restart ${clientUnit}`)
+      await runOnHost(lab, node, `systemctl restart ${clientUnit}`)
       expect(await blocker(lab, /other rules: osakaTime is 4000000000/)).toMatchObject({ host: node })
       await makesBlocks(lab)
     },
@@ -136,12 +136,12 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       const spec = `${lab.stateDir}/spec.json`
       writeFileSync(spec, withFork)
       const build = `${lab.stateDir}/ev-reth`
-      writeFileSync(build, `${(await did(lab, 'node-1', 'cat bin/ev-reth')).stdout}# newer\n`)
+      writeFileSync(build, `${(await runOnHost(lab, 'node-1', 'cat bin/ev-reth')).stdout}# newer\n`)
       const line = [
         ...recipe('evha restart RUNBOOK --client-spec genesis.json', { 'genesis.json': spec }),
         ...recipe('evha restart RUNBOOK --client-binary ./ev-reth', { './ev-reth': build }).slice(2),
       ]
-      await ends(lab, 0, line, 'restart')
+      await expectExit(lab, 0, line, 'restart')
       await onAll(lab, 'grep -q newer bin/ev-reth')
     }),
   )
@@ -151,8 +151,8 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     async (lab) => {
       const node = await followerOf(lab)
       await goesAstray(lab, node)
-      await did(lab, 'node-1', 'rm -r srv/client-at-rest')
-      const { repair, leftBehind, said } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
+      await runOnHost(lab, 'node-1', 'rm -r srv/client-at-rest')
+      const { repair, leftBehind, said } = await expectReport(lab, 0, `repair RUNBOOK ${node}`, 'repair')
       expect(said).toMatch(/the execution client of \S+ was paused for/)
       expect(repair).toMatchObject({
         done: 'client',
@@ -161,7 +161,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       const [, kept = ''] =
         /the data that its execution client had, in ([^;]+);/.exec(leftBehind.join('\n')) ?? []
       expect(readdirSync(kept)).not.toEqual([])
-      expectMesh((await ends(lab, 0, recipe('evha check RUNBOOK --json'))).stdout)
+      expectMesh((await expectExit(lab, 0, recipe('evha check RUNBOOK --json'))).stdout)
     },
   )
 
@@ -169,13 +169,13 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     stage('repair restarts a client that rejects the next block, and keeps its data', async (lab) => {
       const node = await followerOf(lab)
       const before = await invocationOn(lab, node)
-      await did(
+      await runOnHost(
         lab,
         node,
         `kill -USR2 "$(systemctl show --property=MainPID ${clientUnit} | sed -n s/^MainPID=//p)"`,
       )
       await expect.poll(() => invocationOn(lab, node)).not.toBe(before)
-      const { repair } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
+      const { repair } = await expectReport(lab, 0, `repair RUNBOOK ${node}`, 'repair')
       expect(repair).toMatchObject({
         done: 'start',
         found: expect.stringContaining('rejects the next block'),
@@ -187,12 +187,14 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     "a rollback takes an uncommitted block out of the source's client, reports every client, and leaves no full node",
     (lab) =>
       losesNoTransfer(lab, async () => {
-        await did(lab, 'node-1', 'systemctl stop ev-node.service')
+        await runOnHost(lab, 'node-1', 'systemctl stop ev-node.service')
         const { jwtSecretFile } = clientOf(lab, 'node-1')
         const secret = readFileSync(jwtSecretFile)
         await makesBlocks(lab, 'node-2', 'node-3')
         writeFileSync(jwtSecretFile, 'ab'.repeat(32))
-        expect((await ends(lab, 3, 'rollback', 'rollback')).said).toContain('does not accept the secret')
+        expect((await expectExit(lab, 3, 'rollback', 'rollback')).said).toContain(
+          'does not accept the secret',
+        )
         writeFileSync(jwtSecretFile, secret)
         // go-ethereum goes back by itself.
         if (!isGeth) {

@@ -14,9 +14,9 @@ import { addressOf, type Hosts, hostsDir, run, script } from '../hosts/hosts.ts'
 import { adoptByUnit, checked } from '../hosts/without-unit.ts'
 import { type Alone, alone, noSudo, rounds, type World } from '../hosts/worlds.ts'
 import { journey } from '../site/journey.ts'
-import { ends } from '../site/operator.ts'
+import { expectExit } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 
 journey('findings', { setUps: { units: onHosts(3) }, without: ['Raft log'] }, (stage) => {
   let files: Readonly<Record<string, string>>
@@ -26,7 +26,7 @@ journey('findings', { setUps: { units: onHosts(3) }, without: ['Raft log'] }, (s
     for (const bounds of await onAll(hosts, "sed -n 's/^CapBnd:[[:space:]]*//p' /proc/1/status"))
       expect((BigInt(`0x${bounds.trim()}`) >> 25n) & 1n).toBe(0n)
     files = contentsOf(hosts)
-    expect((await ends(hosts, 0, recipe('evha check RUNBOOK --fix'))).said).toContain('No blockers')
+    expect((await expectExit(hosts, 0, recipe('evha check RUNBOOK --fix'))).said).toContain('No blockers')
   })
 
   for (const [name, round] of Object.entries(rounds))
@@ -100,7 +100,7 @@ async function typedEverywhere(
     hosts.names
       .filter((name) => of(name).length > 0)
       .map((name) =>
-        did(
+        runOnHost(
           hosts,
           name,
           of(name)
@@ -115,9 +115,9 @@ async function toldAlone(
   hosts: Hosts,
   { world, host, breaks, mends, code, says, cure }: Alone,
 ): Promise<void> {
-  await did(hosts, host, breaks)
+  await runOnHost(hosts, host, breaks)
   const told = await checked(hosts)
-  await did(hosts, host, mends)
+  await runOnHost(hosts, host, mends)
   expect(told.code, `${world}: ${told.text}`).toBe(code)
   expect(told.text, world).toMatch(says)
   expect(told.text, world).toMatch(cure)
@@ -127,7 +127,7 @@ async function toldAlone(
 /** One host with two names in the runbook: the second login is another address of node-2. */
 async function twoNames(hosts: Hosts): Promise<void> {
   const alias = '10.78.0.99'
-  await did(hosts, 'node-2', `ip addr add ${alias}/24 dev host0`)
+  await runOnHost(hosts, 'node-2', `ip addr add ${alias}/24 dev host0`)
   const knownHosts = join(hosts.stateDir, 'known_hosts')
   const known = readFileSync(`${hostsDir}/known_hosts`, 'utf8')
   writeFileSync(
@@ -143,7 +143,7 @@ async function twoNames(hosts: Hosts): Promise<void> {
   const other = join(hosts.stateDir, 'two.yaml')
   writeFileSync(other, twice)
   const told = await hosts.evha('check', other)
-  await did(hosts, 'node-2', `ip addr del ${alias}/24 dev host0`)
+  await runOnHost(hosts, 'node-2', `ip addr del ${alias}/24 dev host0`)
   expect(told.code, told.stderr).toBe(3)
   expect(told.stdout).toMatch(/it is the same host as node-2, with the same home/)
 }
@@ -158,11 +158,11 @@ async function behindNat(hosts: Hosts): Promise<void> {
   const init = (first: string, out: string, named = '') =>
     `init ${first} root@${addressOf('node-1')} --peer ops@${addressOf('node-2')} --peer root@${outside}${named} --identity ${hostsDir}/operator_key --known-hosts ${knownHosts} --out ${out}`
   const [live, fresh] = [join(hosts.stateDir, 'nat.yaml'), join(hosts.stateDir, 'nat-new.yaml')]
-  expect((await ends(hosts, 2, init('--source', live, `=${outside}`))).said).toContain(
+  expect((await expectExit(hosts, 2, init('--source', live, `=${outside}`))).said).toContain(
     `root@${outside}=${own}`,
   )
-  await ends(hosts, 0, init('--source', live))
-  await ends(
+  await expectExit(hosts, 0, init('--source', live))
+  await expectExit(
     hosts,
     0,
     init('--new --chain new --binary /opt/testapp --da http://127.0.0.1:7980 --peer', fresh),
@@ -171,7 +171,7 @@ async function behindNat(hosts: Hosts): Promise<void> {
     expect(loadRunbook(file).nodes[2]).toMatchObject({ ssh: { host: outside }, address: own })
   const proxy = 'traffic: { port: 9090, listen: 9190, proxies: [{ name: node-2 }] }'
   writeFileSync(live, `${readFileSync(live, 'utf8').replaceAll(own, outside)}${proxy}\n`)
-  const { findings } = JSON.parse((await ends(hosts, 3, `check ${live} --json`)).stdout) as CheckReport
+  const { findings } = JSON.parse((await expectExit(hosts, 3, `check ${live} --json`)).stdout) as CheckReport
   expect(findings.filter(({ level }) => level === 'blocks')).toMatchObject([
     { id: 'address-not-on-host', host: 'node-3', cure: expect.stringContaining(`${own} (host0)`) },
   ])
@@ -180,8 +180,8 @@ async function behindNat(hosts: Hosts): Promise<void> {
 /** A host without a cable, one whose login has no rights, and one that accepts the connection but does not answer. */
 async function closedDoors(hosts: Hosts): Promise<void> {
   await hosts.fault('cut', 'node-1')
-  await did(hosts, 'node-2', noSudo.breaks)
-  await did(hosts, 'node-3', 'systemctl kill --kill-whom=main --signal=STOP ssh')
+  await runOnHost(hosts, 'node-2', noSudo.breaks)
+  await runOnHost(hosts, 'node-3', 'systemctl kill --kill-whom=main --signal=STOP ssh')
   const told = await hosts.evha('check', hosts.runbook, '--json')
   expect(told.code, told.stderr).toBe(3)
   const unreached = (host: string) => ({

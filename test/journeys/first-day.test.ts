@@ -15,16 +15,16 @@ import { asProgram, starters } from '../hosts/starters.ts'
 import { equipWatcher, pagedOf, pagerUrl } from '../hosts/watcher-host.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { journey, type Stage } from '../site/journey.ts'
-import { check, ends, migrates, wordsFor } from '../site/operator.ts'
+import { check, expectExit, migrates, wordsFor } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, onAll, realNode, until } from '../site/site.ts'
+import { onAll, realNode, runOnHost, until } from '../site/site.ts'
 
 const spare = `root@${addressOf('da')}`
 const rehearsalOn = (login: string) =>
   recipe('evha rehearse my-chain.yaml --on root@192.0.2.20', { 'root@192.0.2.20': login })
 
 const nodeOn = async (hosts: Hosts, host: string) =>
-  (await did(hosts, host, "pgrep -n -f '^[^ ]*( [^ ]*)?(testap[p]|ev[m](.js)?) start'")).stdout.trim()
+  (await runOnHost(hosts, host, "pgrep -n -f '^[^ ]*( [^ ]*)?(testap[p]|ev[m](.js)?) start'")).stdout.trim()
 
 /** Files, units, rules, ports, containers and images of the spare host. */
 async function stateOfSpare(hosts: Hosts) {
@@ -60,7 +60,7 @@ END`
 /** Which of the programs that evha installs a host has. */
 const installedOn = async (hosts: Hosts, host: string) =>
   (
-    await did(
+    await runOnHost(
       hosts,
       host,
       'for one in testapp iptables curl haproxy prometheus; do ! command -v $one > /dev/null || echo $one; done',
@@ -75,7 +75,7 @@ function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
 
   stage('init writes a runbook for hosts that have only their base system', async (hosts) => {
     for (const host of [...hosts.names, 'da']) {
-      expect((await did(hosts, host, 'cat /etc/debian_version')).stdout).toMatch(release)
+      expect((await runOnHost(hosts, host, 'cat /etc/debian_version')).stdout).toMatch(release)
       expect(await installedOn(hosts, host), host).toEqual(host === 'node-1' ? ['testapp'] : [])
     }
     rmSync(hosts.runbook)
@@ -83,7 +83,7 @@ function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
       `root@192.0.2.1${k + 1}`,
       `${hosts.login}@${addressOf(host)}`,
     ])
-    await ends(hosts, 0, [
+    await expectExit(hosts, 0, [
       ...recipe(
         'evha init --source root@192.0.2.11 --peer root@192.0.2.12 --peer root@192.0.2.13 --out my-chain.yaml',
         Object.fromEntries(logins),
@@ -95,16 +95,16 @@ function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
   })
 
   stage('check passes after one --fix', async (hosts) => {
-    expect((await ends(hosts, 3, recipe('evha check my-chain.yaml'))).said).toContain('--fix')
-    await ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
-    expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain('--fix')
+    expect((await expectExit(hosts, 3, recipe('evha check my-chain.yaml'))).said).toContain('--fix')
+    await expectExit(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
+    expect((await expectExit(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain('--fix')
     expect(await installedOn(hosts, 'node-2')).toContain('haproxy')
   })
 
   stage('the rehearsal passes on the spare host, and starts nothing in production', async (hosts) => {
     const before = await runningOn(hosts)
     expect(before[1]).toContain('unit evha-proxy-')
-    const { stderr, said } = await ends(unlisted(hosts), 0, rehearsalOn(spare))
+    const { stderr, said } = await expectExit(unlisted(hosts), 0, rehearsalOn(spare))
     expect(await runningOn(hosts)).toEqual(before)
     expect(stderr).toMatch(/the guard of \S+ passed the test/)
     expect(said, said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
@@ -116,7 +116,7 @@ function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
     await makesBlocks(hosts)
     const port =
       loadRunbook(hosts.runbook).traffic.route?.listen.port ?? expect.fail('the runbook has no proxy')
-    await did(hosts, 'node-3', `curl -fsS -d first=day http://${addressOf('node-2')}:${port}/tx`)
+    await runOnHost(hosts, 'node-3', `curl -fsS -d first=day http://${addressOf('node-2')}:${port}/tx`)
     await expect
       .poll(() => onAll(hosts, 'curl -s http://127.0.0.1:9090/kv?key=first'))
       .toEqual(hosts.names.map(() => expect.stringMatching(/^day/)))
@@ -128,8 +128,8 @@ function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
     const words = recipe('evha watch my-chain.yaml --set-up https://pager.example/hook', {
       'https://pager.example/hook': pagerUrl,
     })
-    const { stderr } = await did(hosts, 'da', `evha ${words.join(' ')}`)
-    await did(hosts, 'da', /^ {2}(sudo sh \S+)$/m.exec(stderr)?.[1] ?? expect.fail(stderr))
+    const { stderr } = await runOnHost(hosts, 'da', `evha ${words.join(' ')}`)
+    await runOnHost(hosts, 'da', /^ {2}(sudo sh \S+)$/m.exec(stderr)?.[1] ?? expect.fail(stderr))
     await expect.poll(() => pagedOf(hosts)).toContain('EvhaTest')
     await expect
       .poll(
@@ -137,7 +137,7 @@ function onFreshHosts(stage: Stage<Hosts>, release: RegExp): void {
           (await hosts.on('da', 'promtool query instant http://127.0.0.1:9090 evha_cluster_up')).stdout,
       )
       .toContain('=> 1 @')
-    const listeners = (await did(hosts, 'da', 'ss -Hltunp')).stdout.split('\n')
+    const listeners = (await runOnHost(hosts, 'da', 'ss -Hltunp')).stdout.split('\n')
     expect(
       listeners
         .filter((line) => line.includes('"prometheus'))
@@ -162,12 +162,12 @@ journey(
     stage('init writes a runbook that passes check', async (hosts) => {
       if (starter !== undefined) {
         if (!realNode) await onAll(hosts, `cat > ${binary}`, asProgram)
-        await did(
+        await runOnHost(
           hosts,
           'node-1',
           `systemctl disable -q --now ev-node && rm -r ${unit} ${unit}.d && systemctl daemon-reload`,
         )
-        await did(hosts, 'node-1', starter.start)
+        await runOnHost(hosts, 'node-1', starter.start)
         await makesBlocks(hosts, 'node-1')
       }
       rmSync(hosts.runbook, { force: true })
@@ -183,14 +183,14 @@ journey(
         for (const [k, host] of hosts.names.entries())
           await writes({ [`nodes.${k}.execution.ethUrl`]: ethUrlOf(host) })(hosts, '')
       await writes({ staging: false, 'window.budgetSeconds': 45 })(hosts, '')
-      expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain(
+      expect((await expectExit(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain(
         'a different command line',
       )
     })
 
     stage('a rehearsal refuses a host of production, and cleans up after a kill', async (hosts) => {
       const before = await stateOfSpare(hosts)
-      expect((await ends(hosts, 3, rehearsalOn(`root@${addressOf('node-2')}`))).said).toContain(
+      expect((await expectExit(hosts, 3, rehearsalOn(`root@${addressOf('node-2')}`))).said).toContain(
         'is node-2 of hosts-chain',
       )
       const started = hosts.start(...wordsFor(hosts, rehearsalOn(spare)))
@@ -200,16 +200,20 @@ journey(
       expect(await Promise.race([started.ended, begun])).toEqual(expect.any(String))
       started.kill('SIGKILL')
       await started.ended
-      await ends(hosts, 0, recipe('evha rehearse RUNBOOK --on root@spare --clean', { 'root@spare': spare }))
+      await expectExit(
+        hosts,
+        0,
+        recipe('evha rehearse RUNBOOK --on root@spare --clean', { 'root@spare': spare }),
+      )
       expect(await stateOfSpare(hosts)).toEqual(before)
     })
 
     stage('a rehearsal on one spare host passes, leaves nothing, and prints the migration', async (hosts) => {
       // The package stays, and a host lists only the files that were written on it.
-      await did(hosts, 'da', 'touch /usr/sbin/haproxy')
+      await runOnHost(hosts, 'da', 'touch /usr/sbin/haproxy')
       const before = await stateOfSpare(hosts)
-      if (setUp !== 'compose') await did(hosts, 'da', withoutHaproxy)
-      const { stderr, said } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
+      if (setUp !== 'compose') await runOnHost(hosts, 'da', withoutHaproxy)
+      const { stderr, said } = await expectExit(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
       expect(await stateOfSpare(hosts)).toEqual(before)
       expect(stderr).toMatch(/the guard of \S+ passed the test/)
       if (setUp !== 'compose') expect(said, said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
@@ -220,7 +224,7 @@ journey(
     })
 
     stage('the sequencer is migrated as it runs, without a restart before the cutover', async (hosts) => {
-      await ends(hosts, 4, recipe('evha migrate my-chain.yaml --rehearsal DIGEST', { DIGEST }))
+      await expectExit(hosts, 4, recipe('evha migrate my-chain.yaml --rehearsal DIGEST', { DIGEST }))
       expect(await nodeOn(hosts, 'node-1')).toBe(sequencer)
       expect((await migrates(hosts, 'resume')).attempt).toBe(1)
       expect((await check(hosts)).findings.map(({ id }) => id)).not.toContain('build-unproved')
@@ -228,12 +232,12 @@ journey(
       if (starter.old !== '')
         expect((await hosts.on('node-1', starter.old)).stderr).toMatch(/Assertion failed/)
       expect(
-        (await did(hosts, 'node-2', `cat /proc/${await nodeOn(hosts, 'node-2')}/environ`)).stdout,
+        (await runOnHost(hosts, 'node-2', `cat /proc/${await nodeOn(hosts, 'node-2')}/environ`)).stdout,
       ).toContain('GOGC=77')
     })
 
     stage('watch writes the files for a page, and prints the command that installs them', async (hosts) => {
-      const { stderr } = await ends(
+      const { stderr } = await expectExit(
         hosts,
         0,
         recipe('evha watch my-chain.yaml --set-up https://pager.example/hook'),

@@ -17,9 +17,9 @@ import { withRoute } from '../hosts/users.ts'
 import { home } from '../hosts/worlds.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { check, ends, migrates, wordsFor } from '../site/operator.ts'
+import { check, expectExit, migrates, wordsFor } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 
 const withoutClient = `systemctl disable -q --now ev-reth.service; systemctl disable -q --now ev-node-client.service
 rm -rf /etc/systemd/system/ev-reth.service /etc/ev-reth /var/lib/ev-reth /etc/ev-node/jwt.hex /var/lib/ev-node-client
@@ -69,8 +69,8 @@ journey('installed clients', { setUps }, (stage, setUp) => {
     })
   else
     stage('only the sequencer has a client', async (hosts) => {
-      await did(hosts, 'node-1', ownProgram)
-      for (const host of hosts.names.slice(1)) await did(hosts, host, withoutClient)
+      await runOnHost(hosts, 'node-1', ownProgram)
+      for (const host of hosts.names.slice(1)) await runOnHost(hosts, host, withoutClient)
       await makesBlocks(hosts, 'node-1')
     })
 
@@ -79,7 +79,7 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       'a client that a shell has started without exec ends cleanly for a new flag, and the full node goes on',
       async (hosts) => {
         const old = (await inProject(hosts, 'docker compose ps -q ev-reth')).trim()
-        await ends(hosts, 0, 'restart RUNBOOK --client-flag txpool.max-account-slots=999', 'restart')
+        await expectExit(hosts, 0, 'restart RUNBOOK --client-flag txpool.max-account-slots=999', 'restart')
         const exits = `docker events --since 10m --until 0s -f container=${old} -f event=die --format '{{.Actor.Attributes.exitCode}}'`
         expect(await inProject(hosts, exits), 'Docker kills with 137').toBe('0\n')
         await fullNodeFollows(hosts)
@@ -103,7 +103,7 @@ journey('installed clients', { setUps }, (stage, setUp) => {
     stage(
       "the clients have the stack's settings, and its full node finds the sequencer's name after a restart",
       async (hosts) => {
-        const { stdout } = await did(
+        const { stdout } = await runOnHost(
           hosts,
           'node-2',
           `docker inspect --format '{{.Config.Env}} {{json .HostConfig.Ulimits}}' ev-node-client
@@ -126,14 +126,14 @@ journey('installed clients', { setUps }, (stage, setUp) => {
         const image = `${registry}/ev-reth:v2`
         const running = (format: string) =>
           `docker inspect --format '${format}' $(docker ps -q -f 'name=ev-node-client|ev-reth.1')`
-        await did(hosts, 'node-2', `docker tag $(${running('{{.Image}}')}) ${image}`)
+        await runOnHost(hosts, 'node-2', `docker tag $(${running('{{.Image}}')}) ${image}`)
         const spec = `${hosts.stateDir}/spec.json`
         writeFileSync(
           spec,
           JSON.stringify({ ...labGenesis, config: { ...labGenesis.config, osakaTime: 4e9 } }),
         )
         const allIncluded = transfersTo([ethUrlOf('da')])
-        await ends(
+        await expectExit(
           hosts,
           0,
           `${recipe('evha restart RUNBOOK --client-image example/ev-reth:v2', { 'example/ev-reth:v2': image }).join(' ')} --client-flag txpool.max-account-slots=999 --client-spec ${spec}`,
@@ -149,12 +149,12 @@ journey('installed clients', { setUps }, (stage, setUp) => {
   if (setUp === 'wallets')
     stage('an emptied client gets the data of one in a container', async (hosts) => {
       await writes({ 'execution.warmUp': 'copy' })(hosts, '')
-      await did(
+      await runOnHost(
         hosts,
         'node-3',
         'systemctl stop ev-node ev-node-client; rm -r /var/lib/ev-node-client/datadir/*',
       )
-      expect((await ends(hosts, 0, 'repair RUNBOOK node-3', 'repair')).said).toContain('was paused for')
+      expect((await expectExit(hosts, 0, 'repair RUNBOOK node-3', 'repair')).said).toContain('was paused for')
     })
 
   stage(
@@ -163,7 +163,7 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       const leader = await leaderOf(hosts)
       await cutOffAtBlock(hosts, leader, 4)
       await makesBlocks(hosts)
-      const { stdout } = await did(hosts, leader, 'journalctl -t evha-guard -o cat')
+      const { stdout } = await runOnHost(hosts, leader, 'journalctl -t evha-guard -o cat')
       expect(stdout).toContain('The client went one block back')
     },
   )
@@ -176,21 +176,21 @@ journey('installed clients', { setUps }, (stage, setUp) => {
 
   if (setUp === 'compose')
     stage("repair follows no link that a container has made to the host's files", async (hosts) => {
-      await did(
+      await runOnHost(
         hosts,
         'node-3',
         `install -D /dev/null /srv/own/file && systemctl stop ev-node && cd ${home} && ln -s /srv/own data/own && rm config/genesis.json`,
       )
       const { stderr } = await hosts.evha(...wordsFor(hosts, 'repair RUNBOOK node-3', 'repair'))
       expect(stderr).toContain('may have been made in a container')
-      expect((await did(hosts, 'node-3', 'ls /srv/own')).stdout).toBe('file\n')
+      expect((await runOnHost(hosts, 'node-3', 'ls /srv/own')).stdout).toBe('file\n')
       await hosts.evha('abort', '--yes')
     })
 
   if (setUp === 'units')
     stage('repair installs both on a new machine', async (hosts) => {
-      await did(hosts, 'node-3', asNewMachine)
-      await ends(hosts, 0, recipe('evha repair runbook.yaml node-3'), 'repair')
+      await runOnHost(hosts, 'node-3', asNewMachine)
+      await expectExit(hosts, 0, recipe('evha repair runbook.yaml node-3'), 'repair')
       await makesBlocks(hosts)
       expect((await check(hosts)).state).toBe('healthy')
     })

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { pauseDa, resumeDa } from '../../src/host/guard/member-guard.ts'
-import { didCommand, specOf } from '../hosts/commands.ts'
+import { runCommandOnHost, specOf } from '../hosts/commands.ts'
 import { asCompany, failsOnce, password } from '../hosts/company-ssh.ts'
 import { binary, signer } from '../hosts/fixes/acts.ts'
 import { passphrase, unit } from '../hosts/found-chain.ts'
@@ -13,9 +13,9 @@ import { expectWordsAsSystemd } from '../hosts/unit-words.ts'
 import { home } from '../hosts/worlds.ts'
 import { chainOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { check, goesAlone, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
+import { check, expectReport, goesAlone, migrates, toFinishGate, wordsFor } from '../site/operator.ts'
 import { hasDocker, onHosts, onlyIf } from '../site/set-ups.ts'
-import { did, invocationOn, onAll } from '../site/site.ts'
+import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 import { witnessToken } from '../site/witness.ts'
 
 const data = `${home}/data`
@@ -78,8 +78,8 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
     'check names the tools of BusyBox that evha cannot use, and accepts all other quirks',
     async (hosts) => {
       await onAll(hosts, needs)
-      await did(hosts, 'node-1', `cat > ${unit}.d/own.conf`, ownUnit)
-      for (const [host, command] of Object.entries(quirks)) await did(hosts, host, `set -e\n${command}`)
+      await runOnHost(hosts, 'node-1', `cat > ${unit}.d/own.conf`, ownUnit)
+      for (const [host, command] of Object.entries(quirks)) await runOnHost(hosts, host, `set -e\n${command}`)
       await makesBlocks(hosts, 'node-1')
       const refused = 'chmod chown cmp cp df du fallocate find ls sha256sum tar tee xargs'
       const named = (await check(hosts)).blockers.filter(({ what }) =>
@@ -89,7 +89,7 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
         refused.split(' ').map((tool) => `node-5 ${tool}`),
       )
       // node-5 keeps every other tool, so one that check overlooks fails a later stage.
-      await did(hosts, 'node-5', `cd /usr/local/bin; rm ${refused}`)
+      await runOnHost(hosts, 'node-5', `cd /usr/local/bin; rm ${refused}`)
     },
   )
 
@@ -101,11 +101,11 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
 
   stage('the trial start finds a wrong passphrase while the chain runs', async (hosts) => {
     const sequencer = await invocationOn(hosts, 'node-1')
-    await did(hosts, 'node-4', `cp ${passphrase} /root/right; echo wrong > ${passphrase}`)
-    const { failure } = await runs(login.company, 1, 'migrate RUNBOOK', ...toFinishGate)
+    await runOnHost(hosts, 'node-4', `cp ${passphrase} /root/right; echo wrong > ${passphrase}`)
+    const { failure } = await expectReport(login.company, 1, 'migrate RUNBOOK', ...toFinishGate)
     expect(failure?.message).toMatch(/^node-4: the node does not start: .*passphrase/)
     expect(await invocationOn(hosts, 'node-1')).toBe(sequencer)
-    await did(hosts, 'node-4', `cat /root/right > ${passphrase}`)
+    await runOnHost(hosts, 'node-4', `cat /root/right > ${passphrase}`)
   })
 
   stage('the gate shows that a passphrase has changed, and asks again', async () => {
@@ -133,25 +133,26 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
       expect(new Set(await onAll(hosts, `stat -c '%a %U:%G' ${secrets}; cat ${secrets}`))).toEqual(
         new Set([`640 root:ev-node\nDA_AUTH_TOKEN=${token}\n`]),
       )
-      expect((await did(hosts, 'node-2', 'systemctl show -p RequiresMountsFor ev-node')).stdout).toContain(
-        data,
-      )
+      expect(
+        (await runOnHost(hosts, 'node-2', 'systemctl show -p RequiresMountsFor ev-node')).stdout,
+      ).toContain(data)
       await makesBlocks(hosts)
     },
   )
 
   stage('every host can pause its submissions to DA', async (hosts) => {
     for (const host of hosts.names)
-      for (const command of [pauseDa, resumeDa]) await didCommand(hosts, host, command(specOf(hosts, host)))
+      for (const command of [pauseDa, resumeDa])
+        await runCommandOnHost(hosts, host, command(specOf(hosts, host)))
   })
 
   stage('the lazy cluster is healthy, and stays lazy under another leader', async (hosts) => {
     expect(await check(login.company)).toMatchObject({ state: 'healthy', blockers: [] })
     const leader = await leaderOf(hosts)
-    await did(hosts, leader, 'systemctl stop ev-node')
+    await runOnHost(hosts, leader, 'systemctl stop ev-node')
     const next = await leaderOf(hosts)
     // The next stage needs the source stopped.
-    if (leader !== 'node-1') await did(hosts, leader, 'systemctl start ev-node')
+    if (leader !== 'node-1') await runOnHost(hosts, leader, 'systemctl start ev-node')
     await makesBlocks(hosts, next)
     const from = await headOf(hosts, [next])
     await makesBlocks(hosts, next)
@@ -160,11 +161,11 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
   })
 
   stage("a rollback brings a peer's newer blocks onto the source's linked disk", async (hosts) => {
-    await did(hosts, 'node-1', 'systemctl stop ev-node')
+    await runOnHost(hosts, 'node-1', 'systemctl stop ev-node')
     await makesBlocks(hosts, 'node-2', 'node-3')
     await goesAlone(login.company, 'rollback', 'rollback')
     await makesBlocks(hosts, 'node-1')
-    await did(hosts, 'node-1', `test -L ${data} && test -e /mnt/nvme/chain/testapp/MANIFEST`)
+    await runOnHost(hosts, 'node-1', `test -L ${data} && test -e /mnt/nvme/chain/testapp/MANIFEST`)
   })
 
   stage('neither the password nor the token is in a log', async (hosts) => {

@@ -17,9 +17,9 @@ import { unnoticed, withRoute } from '../hosts/users.ts'
 import { repairing, startWatcher } from '../hosts/watching.ts'
 import { followerOf, headOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { check, ends, migrates, runs } from '../site/operator.ts'
+import { check, expectExit, expectReport, migrates } from '../site/operator.ts'
 import { onHosts, onlyIf } from '../site/set-ups.ts'
-import { did, onAll } from '../site/site.ts'
+import { onAll, runOnHost } from '../site/site.ts'
 
 const madeBy = (commit: string) => onlyIf(hasReleased(commit), onHosts(3, { intake: '127.0.0.1:9090' }))
 // CI takes the first, which is the last release.
@@ -78,13 +78,13 @@ journey(
       const old = await byRelease(commit, hosts)
       if (hasProxies) await withRoute(old)
       const { run } = await migrates(old)
-      expect(await runs(hosts, 0, 'report')).toMatchObject({ run, ok: true })
+      expect(await expectReport(hosts, 0, 'report')).toMatchObject({ run, ok: true })
     })
 
     stage('the printed commands bring the cluster up to date', async (hosts) => {
       await onAll(hosts, `mkdir -p ${exemptions}`)
       if (!hasProxies) await withRoute(hosts)
-      const fix = () => ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
+      const fix = () => expectExit(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
       const nodes = await onAll(hosts, invocation)
       await unnoticed(hosts, async () => {
         await (commit === commits[0] ? watchedBy(await byRelease(commit, hosts), fix) : fix())
@@ -94,7 +94,7 @@ journey(
         expect(findings.some(({ id }) => id === 'da-subscribed')).toBe(commit !== releases.seventh)
         const restart = curesIn(findings).find((cure) => cure.includes('--config'))
         if (restart !== undefined) {
-          await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
+          await expectExit(unlisted(hosts), 0, wordsOf(restart), 'restart')
           findings = (await check(hosts)).findings
         }
         await types(unlisted(hosts), findings.find(({ id }) => id === 'build-unproved')?.cure ?? '')
@@ -121,14 +121,17 @@ journey(
     stage("repair gives root's files back to the node, and copies nothing", async (hosts) => {
       const victim = await followerOf(hosts)
       const data = `${homeOf(victim)}/data`
-      await did(
+      await runOnHost(
         hosts,
         victim,
         `systemctl stop ev-node; chown -R root: ${data}; systemctl start --no-block ev-node`,
       )
-      await ends(unlisted(hosts), 0, `repair RUNBOOK ${victim}`, 'repair')
-      expect(await runs(hosts, 0, 'report')).toMatchObject({ outcome: 'repaired', repair: { done: 'start' } })
-      expect((await did(hosts, victim, `find ${data} -user root`)).stdout).toBe('')
+      await expectExit(unlisted(hosts), 0, `repair RUNBOOK ${victim}`, 'repair')
+      expect(await expectReport(hosts, 0, 'report')).toMatchObject({
+        outcome: 'repaired',
+        repair: { done: 'start' },
+      })
+      expect((await runOnHost(hosts, victim, `find ${data} -user root`)).stdout).toBe('')
     })
 
     stage('a watcher repairs a store that a power cut has broken', async (hosts) => {
@@ -138,7 +141,7 @@ journey(
       const victim = await followerOf(hosts)
       // The guard heals what an ordinary cut leaves. Here the disk has the size of a file, and not yet its content.
       const manifest = `${homeOf(victim)}/data/testapp/MANIFEST`
-      await did(
+      await runOnHost(
         hosts,
         victim,
         `systemctl kill -s STOP ev-node evha-guard-ev-node; sync -f /; cp ${manifest} /run/manifest
@@ -149,14 +152,17 @@ journey(
       await hosts.fault('boot', victim)
       await watcher.shows('evha_members_voting 3')
       await expect.poll(watcher.scrape).toContain('outcome="repaired"} 1')
-      expect(await runs(hosts, 0, 'report')).toMatchObject({ outcome: 'repaired', repair: { done: 'store' } })
+      expect(await expectReport(hosts, 0, 'report')).toMatchObject({
+        outcome: 'repaired',
+        repair: { done: 'store' },
+      })
       await makesBlocks(hosts)
     })
 
     // CI has no time for three reboots.
     if (commit === commits[0]) return
     stage('the members get a new passphrase and a reboot, one after the other', async (hosts) => {
-      await did(hosts, 'node-2', updateLibc)
+      await runOnHost(hosts, 'node-2', updateLibc)
       expect(await curesOf(hosts)).toContainEqual(expect.stringContaining('--reboot'))
       // A cluster without evha's files must survive its reboots too.
       await onAll(hosts, blockBelow('operate.md', '## Stop using evha'))
@@ -167,7 +173,7 @@ journey(
       const line = recipe('evha restart RUNBOOK --passphrase-file ./new-passphrase', {
         './new-passphrase': file,
       })
-      await unnoticed(hosts, () => ends(unlisted(hosts), 0, [...line, '--reboot'], 'restart'))
+      await unnoticed(hosts, () => expectExit(unlisted(hosts), 0, [...line, '--reboot'], 'restart'))
       expect((await boots()).filter((id) => before.includes(id))).toEqual([])
       const shown = `stat -c '%U %a' ${passphrase}*; cat ${passphrase}; find /var/lib/*/config -name 'signer.json?*'`
       expect(new Set(await onAll(hosts, shown))).toEqual(new Set(['ev-node 600\nnëw pass\n']))

@@ -9,15 +9,23 @@ import type { Lab } from '../embedded/lab.ts'
 import { giveSystemdRun, hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, goesAlone, type Line, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
+import {
+  expectExit,
+  expectReport,
+  goesAlone,
+  type Line,
+  migrates,
+  toFinishGate,
+  wordsFor,
+} from '../site/operator.ts'
 import { onLab, onlyIf } from '../site/set-ups.ts'
-import { did, invocationOn, onAll } from '../site/site.ts'
+import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 
 /** Returns the id of the run. */
 async function leftBy(commit: string, lab: Lab, line: Line, ...gates: string[]): Promise<string> {
   const { run, remove } = await releasedEvha(commit)
   const old = { ...lab, evha: (...args: string[]) => run(...args, '--state-dir', lab.stateDir) }
-  return (await runs(old, 4, line, ...gates).finally(remove)).run
+  return (await expectReport(old, 4, line, ...gates).finally(remove)).run
 }
 
 const textOf = (build: Build) => buildText(build, '"${0%/*}/usual"')
@@ -76,10 +84,10 @@ journey('open runs', { setUps }, (stage, setUp) => {
   })
 
   stage(`a repair of ${releases.second} is finished`, async (lab) => {
-    await did(lab, 'node-3', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/raft')
+    await runOnHost(lab, 'node-3', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/raft')
     await makesBlocks(lab, 'node-2')
     const run = await leftBy(releases.second, lab, 'repair RUNBOOK node-3')
-    expect(await runs(lab, 0, 'resume', 'repair')).toMatchObject({ run, outcome: 'repaired' })
+    expect(await expectReport(lab, 0, 'resume', 'repair')).toMatchObject({ run, outcome: 'repaired' })
     await makesBlocks(lab)
   })
 
@@ -89,14 +97,14 @@ journey('open runs', { setUps }, (stage, setUp) => {
       lab,
       'restart RUNBOOK --together --config raft.trailing_logs=4444',
     )
-    expect(await runs(lab, 0, 'resume', 'restart')).toMatchObject({ run, outcome: 'restarted' })
+    expect(await expectReport(lab, 0, 'resume', 'restart')).toMatchObject({ run, outcome: 'restarted' })
     await onAll(lab, "grep -q 'trailing_logs: 4444' var/lib/ev-node/config/evnode.yaml")
     // The older releases of the next stages cannot read this journal.
     rmSync(join(lab.stateDir, 'runs', run), { recursive: true })
   })
 
   stage('a binary that does not start reaches one member, which gets the old one back', async (lab) => {
-    const report = await runs(lab, 5, upgradeTo(lab, 'crashes'), 'restart')
+    const report = await expectReport(lab, 5, upgradeTo(lab, 'crashes'), 'restart')
     expect(report).toMatchObject({
       outcome: 'putBack',
       nodes: [{ ok: false }],
@@ -107,7 +115,7 @@ journey('open runs', { setUps }, (stage, setUp) => {
   })
 
   stage(`a recovery of ${releases.third} is finished`, async (lab) => {
-    for (const name of ['node-2', 'node-3']) await did(lab, name, 'systemctl stop ev-node.service')
+    for (const name of ['node-2', 'node-3']) await runOnHost(lab, name, 'systemctl stop ev-node.service')
     const run = await leftBy(releases.third, lab, 'recover RUNBOOK')
     const report = await goesAlone(lab, 'resume', 'recover')
     expect(report).toMatchObject({ run, outcome: 'recovered' })
@@ -125,22 +133,22 @@ journey('open runs', { setUps }, (stage, setUp) => {
         ['blind', /the new version cannot read a copy of the store: it finds block 0/],
         ['converts', /the old version, after the new one, cannot read/],
       ] as const) {
-        expect((await runs(lab, 3, upgradeTo(lab, build), 'restart')).failure?.message).toMatch(says)
-        await ends(lab, 5, 'abort')
+        expect((await expectReport(lab, 3, upgradeTo(lab, build), 'restart')).failure?.message).toMatch(says)
+        await expectExit(lab, 5, 'abort')
       }
-      await ends(lab, 4, upgradeTo(lab, 'good'))
-      await did(lab, source, 'echo >> bin/testapp.evha-new')
+      await expectExit(lab, 4, upgradeTo(lab, 'good'))
+      await runOnHost(lab, source, 'echo >> bin/testapp.evha-new')
       expect((await lab.evha(...wordsFor(lab, 'resume', 'restart'))).stderr).toContain(
         'has changed since the trial',
       )
-      await ends(lab, 5, 'abort')
+      await expectExit(lab, 5, 'abort')
       expect(await invocationOn(lab, source)).toBe(sequencer)
       await onAll(lab, 'cmp bin/testapp bin/usual && test ! -e bin/testapp.evha-new')
     },
   )
 
   stage('evnode.yaml breaks within an upgrade: the old version starts with the tried one', async (lab) => {
-    expect((await ends(lab, 5, upgradeTo(lab, 'spoils'), 'restart')).said).toContain(
+    expect((await expectExit(lab, 5, upgradeTo(lab, 'spoils'), 'restart')).said).toContain(
       'evnode.yaml.evha-edited',
     )
     await makesBlocks(lab, source)
@@ -148,7 +156,7 @@ journey('open runs', { setUps }, (stage, setUp) => {
 
   stage(`an upgrade of ${releases.fourth} is finished`, async (lab) => {
     const run = await leftBy(releases.fourth, lab, upgradeTo(lab, 'good'))
-    expect(await runs(lab, 0, 'resume', 'restart')).toMatchObject({
+    expect(await expectReport(lab, 0, 'resume', 'restart')).toMatchObject({
       run,
       procedure: 'upgrade',
       outcome: 'restarted',

@@ -14,9 +14,9 @@ import { types, writes } from '../fixes.ts'
 import { atStart } from '../sim/days/parts.ts'
 import { makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { blocker, check, ends, goesAlone, migrates } from '../site/operator.ts'
+import { blocker, check, expectExit, goesAlone, migrates } from '../site/operator.ts'
 import { onLab } from '../site/set-ups.ts'
-import { confirm, did, onAll, until } from '../site/site.ts'
+import { confirm, onAll, runOnHost, until } from '../site/site.ts'
 
 const losesState = 'systemctl stop ev-node.service; rm -r var/lib/ev-node/data/executor'
 const hooks = [
@@ -59,7 +59,7 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
     const called = hooks.map((hook) => [hook, ['/bin/sh', '-c', `echo $EVHA_HOOK >> ${calls}`]])
     await writes({ staging: false, hooks: Object.fromEntries(called) })(lab, '')
     const before = filesOf(lab)
-    const planned = await ends(lab, 0, [
+    const planned = await expectExit(lab, 0, [
       ...recipe('evha plan RUNBOOK --out plan.json', { 'plan.json': file }),
       '--json',
     ])
@@ -67,11 +67,11 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
     const stale = join(lab.stateDir, 'stale.json')
     const head = { ...plan.world.head, hash: 'of another chain' }
     writeFileSync(stale, planFileText({ ...plan, world: { ...plan.world, head, binarySha256: '00' } }))
-    const { said } = await ends(lab, 2, `migrate ${stale} --waive-rehearsal NAME`)
+    const { said } = await expectExit(lab, 2, `migrate ${stale} --waive-rehearsal NAME`)
     for (const difference of ['of the chain is not the block', 'the binary of the node has changed'])
       expect(said).toContain(difference)
     writeFileSync(stale, planFileText(plan).replace('"node-2"', '"node-3"'))
-    expect((await ends(lab, 2, `migrate ${stale}`)).said).toContain('its digest does not match')
+    expect((await expectExit(lab, 2, `migrate ${stale}`)).said).toContain('its digest does not match')
     expect(filesOf(lab)).toEqual(before)
 
     const { run } = await migrates(
@@ -103,26 +103,26 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
     )
     const { identityFile, knownHostsFile } = lab.hosts[0]?.ssh ?? expect.fail()
     const more = logins.slice(3).flatMap((login) => ['--peer', login])
-    await ends(lab, 0, [...words, ...more, '--identity', identityFile, '--known-hosts', knownHostsFile])
+    await expectExit(lab, 0, [...words, ...more, '--identity', identityFile, '--known-hosts', knownHostsFile])
     expect(await check({ ...lab, runbook: out })).toMatchObject({ isCluster: true, blockers: [] })
   })
 
   stage('a member has lost its disk: repair does what its dry run names', async (lab) => {
-    await did(lab, 'node-2', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/*')
+    await runOnHost(lab, 'node-2', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/*')
     await makesBlocks(lab, 'node-3')
     await asPlanned(lab, 'repair', lab.runbook, 'node-2', ...confirm(lab, 'repair'))
     expect(await stateOn(lab, 'node-2')).toBe(state)
   })
 
   stage("a member's state does not fit its store: check names that, and its cure works", async (lab) => {
-    await did(lab, 'node-3', `${losesState}; systemctl start ev-node.service`)
+    await runOnHost(lab, 'node-3', `${losesState}; systemctl start ev-node.service`)
     await types(lab, (await blocker(lab, /does not match its application's state/)).cure)
     await makesBlocks(lab)
     const log = join(lab.stateDir, 'node.log')
-    await did(lab, 'node-3', `journalctl -u ev-node.service > ${log}`)
-    expect((await ends(lab, 0, recipe('evha explain-log node.log', { 'node.log': log }))).said).toContain(
-      'it works',
-    )
+    await runOnHost(lab, 'node-3', `journalctl -u ev-node.service > ${log}`)
+    expect(
+      (await expectExit(lab, 0, recipe('evha explain-log node.log', { 'node.log': log }))).said,
+    ).toContain('it works')
   })
 
   stage('no member has a good state: recover computes it again', async (lab) => {
@@ -138,7 +138,7 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
       const peer = source === 'node-2' ? 'node-3' : 'node-2'
       for (let k = 0; k < manyTables; k++) writeOld(inStore(lab, source, `old/${k}.sst`), `${k}`)
       for (let k = 0; k < 2_100; k++) writeOld(inStore(lab, source, `app/${k}.ldb`), 'right')
-      expect((await ends(lab, 4, recipe('evha migrate RUNBOOK --waive-rehearsal NAME'))).said).toMatch(
+      expect((await expectExit(lab, 4, recipe('evha migrate RUNBOOK --waive-rehearsal NAME'))).said).toMatch(
         /opening the \d+ tables of each copy/,
       )
       const end = await resumeWith(lab, {

@@ -11,7 +11,7 @@ import { type Build, buildText } from '../builds.ts'
 import { blockBelow, recipe } from '../documented.ts'
 import { types, writes } from '../fixes.ts'
 import { backUp, restore } from '../hosts/backups.ts'
-import { didCommand, specOf } from '../hosts/commands.ts'
+import { runCommandOnHost, specOf } from '../hosts/commands.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
@@ -33,10 +33,18 @@ import {
 import { noteMoment, setDisk } from '../site/faults.ts'
 import { GuardJournals } from '../site/guard-actions.ts'
 import { journey } from '../site/journey.ts'
-import { blocker, check, ends, killedAfter, runs, toTheEnd, wordsFor } from '../site/operator.ts'
+import {
+  blocker,
+  check,
+  expectExit,
+  expectReport,
+  killedAfter,
+  toTheEnd,
+  wordsFor,
+} from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, onAll, until } from '../site/site.ts'
+import { onAll, runOnHost, until } from '../site/site.ts'
 
 const guardUnit = 'evha-guard-ev-node.service'
 const removeGuard = `rm ${unit}.d/94-evha-guard.conf; systemctl daemon-reload; systemctl stop ${guardUnit}`
@@ -81,7 +89,7 @@ async function submitsUnread(hosts: Hosts, leader: string): Promise<void> {
 async function sendsUntilHeadersWait(hosts: Hosts, leader: string): Promise<void> {
   const da = slowDaOf(hosts)
   const sends = `seq 1000 | while read -r k; do curl -s -d "day-$k=1" ${intake}/tx; sleep 0.3; done`
-  await did(hosts, leader, `systemd-run -q --unit=users bash -c '${sends}'`)
+  await runOnHost(hosts, leader, `systemd-run -q --unit=users bash -c '${sends}'`)
   await until('headers on DA before all their data', async () => {
     const landed = await da.landed()
     const dataAt = (height: number) =>
@@ -90,7 +98,7 @@ async function sendsUntilHeadersWait(hosts: Hosts, leader: string): Promise<void
       ({ item, heights, daHeight }) => item === 'header' && heights.every((one) => dataAt(one) > daHeight),
     )
   })
-  await did(hosts, leader, 'systemctl stop users')
+  await runOnHost(hosts, leader, 'systemctl stop users')
 }
 
 /** Every store loses five blocks or more, with their transactions. */
@@ -98,18 +106,22 @@ async function cutPower(hosts: Hosts): Promise<void> {
   const leader = await leaderOf(hosts)
   await onAll(hosts, 'sync -f /')
   const from = await highest(hosts)
-  await did(hosts, leader, `for k in 1 2 3 4; do curl -s -d "cut-${from}=$k" ${intake}/tx; sleep 1; done`)
+  await runOnHost(
+    hosts,
+    leader,
+    `for k in 1 2 3 4; do curl -s -d "cut-${from}=$k" ${intake}/tx; sleep 1; done`,
+  )
   await until('five blocks', async () => (await highest(hosts)) >= from + 5 || undefined)
   await hosts.fault('kill', ...hosts.names)
   await hosts.fault('boot', ...hosts.names)
 }
 
 async function sharesOneAddress(hosts: Hosts): Promise<void> {
-  await ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
+  await expectExit(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
   const shared = '10.78.0.100'
   const proxies = hosts.names.map((name) => ({ name }))
   await writes({ traffic: { port: 9090, listen: 9190, proxies } })(hosts, '')
-  await ends(hosts, 0, 'check RUNBOOK --fix --yes')
+  await expectExit(hosts, 0, 'check RUNBOOK --fix --yes')
   const settings = blockBelow('users.md', '## One address for several proxies', 'text')
     .replace('eth0', 'host0')
     .replace('192.0.2.100', shared)
@@ -121,9 +133,9 @@ async function sharesOneAddress(hosts: Hosts): Promise<void> {
       return holders.length === 1 && holders[0] !== former ? holders[0] : undefined
     })
   const first = await holderBut('')
-  await did(hosts, first, `systemctl stop evha-proxy-${hosts.chain}`)
+  await runOnHost(hosts, first, `systemctl stop evha-proxy-${hosts.chain}`)
   await holderBut(first)
-  await did(hosts, 'da', `curl -sf -m 30 --noproxy '*' -d shared=1 ${shared}:9190/tx`)
+  await runOnHost(hosts, 'da', `curl -sf -m 30 --noproxy '*' -d shared=1 ${shared}:9190/tx`)
 }
 
 journey(
@@ -158,11 +170,11 @@ journey(
           await killedAfter(hosts, 'installVersion', upgradeTo(hosts, 'good'), 'restart')
           for (const step of ['tryVersion', 'collectEvidence', 'switchVersion', 'awaitBlock', 'endUpgrade'])
             await killedAfter(hosts, step, 'resume', 'restart')
-          const { ok, hashContinuity, notes } = await runs(hosts, 0, 'resume')
+          const { ok, hashContinuity, notes } = await expectReport(hosts, 0, 'resume')
           expect([ok, hashContinuity, await starts()]).toEqual([true, true, before + 1])
           expect(notes?.join()).not.toContain('not on DA')
-          await did(hosts, 'node-1', `grep -q 'exec ${usual}' ${binary}`)
-          await ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
+          await runOnHost(hosts, 'node-1', `grep -q 'exec ${usual}' ${binary}`)
+          await expectExit(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
         },
       )
 
@@ -171,24 +183,31 @@ journey(
       async (hosts) => {
         await keepUsual(hosts)
         const started = hosts.start(...wordsFor(hosts, upgradeTo(hosts, 'stalls'), 'restart'))
-        await did(hosts, 'node-1', 'until grep -qs trying /var/lib/evha/runs/*/switch; do sleep 0.2; done')
+        await runOnHost(
+          hosts,
+          'node-1',
+          'until grep -qs trying /var/lib/evha/runs/*/switch; do sleep 0.2; done',
+        )
         started.kill('SIGKILL')
         await hosts.fault('kill', 'node-1')
         await hosts.fault('boot', 'node-1')
         await makesBlocks(hosts, 'node-1')
-        await did(hosts, 'node-1', `cmp ${binary} ${usual}`)
-        expect(await runs(hosts, 5, 'resume')).toMatchObject({ outcome: 'putBack', hashContinuity: true })
+        await runOnHost(hosts, 'node-1', `cmp ${binary} ${usual}`)
+        expect(await expectReport(hosts, 5, 'resume')).toMatchObject({
+          outcome: 'putBack',
+          hashContinuity: true,
+        })
       },
     )
 
     stage(
       'after the migration, every block has transactions and its data is late: no guard acts',
       async (hosts, witness) => {
-        await did(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
-        await did(hosts, 'node-1', daNodeOnNode1)
+        await runOnHost(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
+        await runOnHost(hosts, 'node-1', daNodeOnNode1)
         await writes({ 'node.da': { address: `http://${addressOf('node-1')}:7980` } })(hosts, '')
         const measured = hostsOf(hosts.names.length, hosts.stateDir, { env: tellsPeak, evhaMs: 600_000 })
-        expect(peakMbIn((await ends(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
+        expect(peakMbIn((await expectExit(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
           memoryMaxMb,
         )
         // From here on the migration explains nothing that a guard does.
@@ -211,14 +230,14 @@ journey(
         const [leader, others] = [await leaderOf(hosts), hosts.names.slice(1)]
         if (leader !== 'node-1') {
           noteMoment(hosts.dir, 'a hand-over to node-1')
-          await didCommand(hosts, leader, handOver(specOf(hosts, leader), specOf(hosts, 'node-1')))
+          await runCommandOnHost(hosts, leader, handOver(specOf(hosts, leader), specOf(hosts, 'node-1')))
         }
         await until('node-1 to lead', async () => (await leaderOf(hosts)) === 'node-1' || undefined)
         await makesBlocks(hosts)
-        await did(hosts, 'node-1', 'sync -f /')
+        await runOnHost(hosts, 'node-1', 'sync -f /')
         await hosts.fault('kill', 'node-1')
         await makesBlocks(hosts, ...others)
-        const units = await did(
+        const units = await runOnHost(
           hosts,
           await leaderOf({ ...hosts, names: others }),
           'journalctl -o cat _PID=1',
@@ -234,13 +253,13 @@ journey(
         const late = (await check(hosts)).findings.filter(({ id }) => id === 'da-differs')
         expect(late.map(({ host }) => host)).toEqual(['node-1'])
         // The repair of the next stage gives it the runbook's DA.
-        await did(hosts, 'node-1', daNodeOnNode1)
+        await runOnHost(hosts, 'node-1', daNodeOnNode1)
         await includesHead(hosts)
       },
     )
 
     stage("a playbook's old files start no second signer, and the printed repair helps", async (hosts) => {
-      await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
+      await runOnHost(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
       const { blockers } = await check(hosts)
       expect(blockers).toMatchObject([
         {
@@ -249,7 +268,7 @@ journey(
         },
       ])
       expect((await hosts.on('node-1', 'systemctl restart ev-node')).code).toBe(1)
-      const log = async () => (await did(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
+      const log = async () => (await runOnHost(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
       await expect.poll(log).toContain('it would sign blocks beside its cluster')
       advises('`evha repair RUNBOOK NODE` restores it', await log())
       await types(hosts, blockers[0]?.cure ?? '')
@@ -261,26 +280,26 @@ journey(
         await allMayLead(hosts)
         const first = await leaderOf(hosts)
         await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
-        await did(hosts, first, 'systemctl stop ev-node')
+        await runOnHost(hosts, first, 'systemctl stop ev-node')
         const second = await leaderOf(hosts)
         const last = await highest(hosts)
         await sleep(4_000)
         expect(await highest(hosts)).toBe(last)
-        await did(hosts, first, 'systemctl start ev-node')
-        await did(hosts, second, 'iptables-legacy -t raw -F; ip6tables-legacy -t raw -F')
+        await runOnHost(hosts, first, 'systemctl start ev-node')
+        await runOnHost(hosts, second, 'iptables-legacy -t raw -F; ip6tables-legacy -t raw -F')
         await makesBlocks(hosts)
         await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
-        await did(hosts, second, 'until [ -e /var/lib/evha/guard/leaked ]; do sleep 0.5; done')
+        await runOnHost(hosts, second, 'until [ -e /var/lib/evha/guard/leaked ]; do sleep 0.5; done')
         const { host, cure } = await blocker(hosts, /signed a block although its guard had forbidden/)
         expect([host, await heightOf(hosts, second)]).toEqual([second, undefined])
-        await did(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
+        await runOnHost(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
         await makesBlocks(hosts)
       },
     )
 
     stage('the guard restarts a member that hangs', async (hosts) => {
       const frozen = await followerOf(hosts)
-      await did(hosts, frozen, 'systemctl kill --kill-who=main -s STOP ev-node')
+      await runOnHost(hosts, frozen, 'systemctl kill --kill-who=main -s STOP ev-node')
       await makesBlocks(hosts, frozen)
       expect(await journals(hosts)).toMatch(/evha: This member has not answered for \d+ s/)
     })
@@ -301,19 +320,19 @@ journey(
       async (hosts) => {
         const leader = await leaderOf(hosts)
         const spec = specOf(hosts, leader)
-        const rules = async () => (await did(hosts, leader, 'iptables-legacy-save')).stdout
+        const rules = async () => (await runOnHost(hosts, leader, 'iptables-legacy-save')).stdout
         const kill = `systemctl kill -s KILL 'evha-*-da-stop.service'`
         const failing = '/usr/local/sbin/iptables-legacy'
         const failsOnce = `printf '#!/bin/sh\\ncase "$*" in *-X*da-stop-I) rm $0; exit 4 ;; *da-stop*) exit 4 ;; esac\\nexec /usr/sbin/iptables-legacy "$@"\\n' > ${failing}.new
           chmod +x ${failing}.new && mv ${failing}.new ${failing} && ${kill}`
         for (const end of [
-          () => did(hosts, leader, failsOnce),
-          () => didCommand(hosts, leader, resumeDa(spec)),
+          () => runOnHost(hosts, leader, failsOnce),
+          () => runCommandOnHost(hosts, leader, resumeDa(spec)),
         ]) {
-          await didCommand(hosts, leader, pauseDa(spec))
+          await runCommandOnHost(hosts, leader, pauseDa(spec))
           expect(await rules()).toMatch(/-da-stop-O .*--dport 7980 .*REJECT/)
           expect(await rules()).toMatch(/-da-stop-O -m time --datestart .*RETURN/)
-          await did(hosts, leader, 'systemctl daemon-reload')
+          await runOnHost(hosts, leader, 'systemctl daemon-reload')
           await end()
           await until('the end of the pause', async () => !(await rules()).includes('-da-stop') || undefined)
         }
@@ -328,16 +347,16 @@ journey(
         await allMayLead(hosts)
         const leader = await leaderOf(hosts)
         const onFollowers = (command: string) =>
-          Promise.all(hosts.names.flatMap((host) => (host === leader ? [] : did(hosts, host, command))))
+          Promise.all(hosts.names.flatMap((host) => (host === leader ? [] : runOnHost(hosts, host, command))))
         await onFollowers(`iptables -I ${withoutDa}`)
         await submitsUnread(hosts, leader)
         await da.set({ dataLateMs: 25_000, answerMs: 5_000 })
-        await did(hosts, leader, `curl -s -d late=1 ${intake}/tx`)
+        await runOnHost(hosts, leader, `curl -s -d late=1 ${intake}/tx`)
         await until('a header on DA that the leader has not heard of', async () => {
           const late = (await da.inFlight()).find(({ item }) => item === 'data')?.heights[0] ?? 0
           return (await da.landed()).find(({ heights }) => heights.includes(late))
         })
-        await did(hosts, leader, 'systemctl kill --kill-who=main -s KILL ev-node; sleep 3')
+        await runOnHost(hosts, leader, 'systemctl kill --kill-who=main -s KILL ev-node; sleep 3')
         await onFollowers(`iptables -D ${withoutDa}`)
         await until('its second copy, and then its data', async () => twiceBeforeData(await da.landed())[0])
         await da.set({ dataLateMs: 0, answerMs: 0 })
@@ -359,14 +378,14 @@ journey(
       async (hosts) => {
         await allMayLead(hosts)
         const [leader, follower] = [await leaderOf(hosts), await followerOf(hosts)]
-        await did(hosts, follower, `iptables -I ${withoutDa}`)
+        await runOnHost(hosts, follower, `iptables -I ${withoutDa}`)
         await submitsUnread(hosts, leader)
         await includesHead(hosts, [leader])
         const place = await hosts
           .rpcOf(leader)
           .counter(counterKeys.daHeightOf((await includedOf(hosts, leader)) ?? 0))
         if (place.kind !== 'ok') expect.fail(`${leader} does not say where its last included block lies`)
-        await did(
+        await runOnHost(
           hosts,
           follower,
           `echo EVHA_DA_START=${place.value + 1} > /var/lib/evha/da/start-height
@@ -435,7 +454,7 @@ journey(
         const [needed = '', ...others] = hosts.names.filter((host) => host !== leader)
         const lost = others.slice(0, (hosts.names.length - 1) / 2)
         await hosts.fault('kill', ...lost)
-        await did(hosts, needed, 'systemctl stop ev-node; sleep 10; systemctl start ev-node')
+        await runOnHost(hosts, needed, 'systemctl stop ev-node; sleep 10; systemctl start ev-node')
         await makesBlocks(hosts, leader, needed)
         await hosts.fault('boot', ...lost)
         await makesBlocks(hosts)
@@ -464,9 +483,9 @@ journey(
     )
 
     stage('check --fix brings back a guard that is missing or stopped', async (hosts) => {
-      await did(hosts, 'node-2', removeGuard)
-      expect((await did(hosts, 'node-2', 'iptables-legacy-save')).stdout).not.toContain('evha')
-      await did(hosts, 'node-3', `systemctl stop ${guardUnit}`)
+      await runOnHost(hosts, 'node-2', removeGuard)
+      expect((await runOnHost(hosts, 'node-2', 'iptables-legacy-save')).stdout).not.toContain('evha')
+      await runOnHost(hosts, 'node-3', `systemctl stop ${guardUnit}`)
       const unguarded = (await check(hosts)).findings.filter(({ id }) => id.startsWith('guard-'))
       expect(unguarded.map(({ id, host }) => `${host} ${id}`).sort()).toEqual([
         'node-2 guard-missing',

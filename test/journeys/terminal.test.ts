@@ -19,9 +19,9 @@ import { scratch } from '../journal/scratch.ts'
 import { type OnTerminal, onTerminal } from '../on-terminal.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, type Line, runs, toFinishGate, toTheEnd, wordsFor } from '../site/operator.ts'
+import { expectExit, expectReport, type Line, toFinishGate, toTheEnd, wordsFor } from '../site/operator.ts'
 import { onLab } from '../site/set-ups.ts'
-import { did, invocationOn } from '../site/site.ts'
+import { invocationOn, runOnHost } from '../site/site.ts'
 
 const [enter, ctrlC] = ['\r', '\u0003']
 
@@ -62,7 +62,7 @@ async function toCommitGate(lab: Lab, run: OnTerminal): Promise<void> {
 const exits = async (run: OnTerminal, code: number) => expect(await run.ended(), run.screen()).toBe(code)
 
 async function hasReturned(lab: Lab): Promise<void> {
-  expect((await runs(lab, 0, 'report')).outcome).toBe('returned')
+  expect((await expectReport(lab, 0, 'report')).outcome).toBe('returned')
   await makesBlocks(lab, 'node-1')
 }
 
@@ -171,13 +171,13 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
         '40GiB': '1MiB',
       })
       writeFileSync(STAGING, stagingOn(lab, lab.chain))
-      expect((await ends(lab, 1, rehearse)).said).toContain('its chain id is the production one')
+      expect((await expectExit(lab, 1, rehearse)).said).toContain('its chain id is the production one')
       writeFileSync(
         STAGING,
         withKeys(stagingOn(lab, 'other'), { 'nodes.0.home': loadRunbook(RUNBOOK).source.home }),
       )
-      expect((await ends(lab, 1, rehearse)).said).toContain('a rehearsal overwrites nothing')
-      expect((await ends(lab, 3, recipe('evha rehearse STAGING --clean', { STAGING }))).said).toContain(
+      expect((await expectExit(lab, 1, rehearse)).said).toContain('a rehearsal overwrites nothing')
+      expect((await expectExit(lab, 3, recipe('evha rehearse STAGING --clean', { STAGING }))).said).toContain(
         'was not made by a rehearsal',
       )
       expect(filesOf(lab)).toEqual(before)
@@ -213,8 +213,8 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
     expect(piped.status).toBe(4)
     const paused = guided(lab, 'resume')
     await paused.shows('Ready to cut over')
-    expect((await ends(lab, 7, 'resume')).said).toContain('since')
-    await ends(lab, 0, 'pause')
+    expect((await expectExit(lab, 7, 'resume')).said).toContain('since')
+    await expectExit(lab, 0, 'pause')
     await exits(paused, 130)
     expect(await invocationOn(lab, 'node-1')).toBe(sequencer)
   })
@@ -238,7 +238,7 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
       run.type(`${lab.chain}${enter}`)
       await run.shows('is down from here')
       await run.hangUp()
-      expect((await ends(lab, 0, 'status')).said).toContain('the terminal was closed')
+      expect((await expectExit(lab, 0, 'status')).said).toContain('the terminal was closed')
       await exits(watch, 0)
       await hasReturned(lab)
     },
@@ -261,7 +261,7 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
       () => false,
     )
     await exits(run, (await offersAnother) ? 4 : 5)
-    await did(lab, 'node-1', 'grep -q ^returned var/lib/evha/decision')
+    await runOnHost(lab, 'node-1', 'grep -q ^returned var/lib/evha/decision')
     await makesBlocks(lab, 'node-1')
     expect(await invocationOn(lab, 'node-1')).toBe(sequencer)
   })
@@ -275,7 +275,7 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
     run.type(`${lab.chain}${enter}`)
     await exits(run, 0)
     expect(run.screen()).toContain(`evha watch ${lab.runbook} --set-up`)
-    const { approvals } = await runs(lab, 0, 'report')
+    const { approvals } = await expectReport(lab, 0, 'report')
     expect(approvals.slice(-3)).toMatchObject(
       toTheEnd.map((gate) => ({ gate, by: 'operator at the terminal' })),
     )

@@ -16,17 +16,17 @@ import { includesHead, leaderOf, makesBlocks, submitsHead } from '../site/blocks
 import { journey } from '../site/journey.ts'
 import {
   check,
-  ends,
+  expectExit,
+  expectReport,
   goesAlone,
   killedAfter,
   migrates,
-  runs,
   toFinishGate,
   wordsFor,
 } from '../site/operator.ts'
 import { loggedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
-import { did, invocationOn, until } from '../site/site.ts'
+import { invocationOn, runOnHost, until } from '../site/site.ts'
 
 const unit = '/etc/systemd/system/ev-node.service'
 const intake = `${addressOf('node-1')}:9090`
@@ -87,7 +87,7 @@ journey(
 
     stage("check --fix installs the users' proxy beside the operator's own HAProxy", async (hosts) => {
       const config = 'defaults\n  mode http\nfrontend own\n  bind :8080\n  http-request return status 418\n'
-      await did(hosts, 'da', 'cat > /etc/haproxy/haproxy.cfg && systemctl start haproxy', config)
+      await runOnHost(hosts, 'da', 'cat > /etc/haproxy/haproxy.cfg && systemctl start haproxy', config)
       const own = await invocationOn(hosts, 'da', 'haproxy')
       await withRoute(hosts)
       expect([
@@ -95,11 +95,11 @@ journey(
         hosts.file('da', '/etc/haproxy/haproxy.cfg'),
       ]).toEqual([own, config])
       const closed = 'INPUT ! -i lo -p tcp --dport 9090 -j DROP'
-      await did(hosts, 'da', `iptables -I ${closed}`)
+      await runOnHost(hosts, 'da', `iptables -I ${closed}`)
       expect((await check(hosts)).findings.find(({ id }) => id === 'proxy-port-closed')?.cure).toMatch(
         /port 9090$/,
       )
-      await did(hosts, 'da', `iptables -D ${closed}`)
+      await runOnHost(hosts, 'da', `iptables -D ${closed}`)
       await touchWrapperDir(hosts)
       files = filesOf(hosts)
     })
@@ -108,10 +108,10 @@ journey(
       'an abort at the cutover gate leaves the hosts as they were, and the chain never stopped',
       async (hosts) => {
         const sequencer = await invocationOn(hosts, 'node-1')
-        expect((await ends(hosts, 4, 'migrate RUNBOOK')).said).toContain(
+        expect((await expectExit(hosts, 4, 'migrate RUNBOOK')).said).toContain(
           'node-1 sends straight to node-2, node-3',
         )
-        await ends(hosts, 5, 'abort')
+        await expectExit(hosts, 5, 'abort')
         expectAborted(hosts, files)
         expect(await invocationOn(hosts, 'node-1')).toBe(sequencer)
       },
@@ -120,16 +120,16 @@ journey(
     stage(
       'the unit gets a comment at the gate: evha asks again, and after Ctrl-C in the window the sequencer is back',
       async (hosts) => {
-        await ends(hosts, 4, 'migrate RUNBOOK')
-        await did(hosts, 'node-1', `echo '# managed' >> ${unit}`)
+        await expectExit(hosts, 4, 'migrate RUNBOOK')
+        await runOnHost(hosts, 'node-1', `echo '# managed' >> ${unit}`)
         files = new Map([...files, ...[...filesOf(hosts)].filter(([path]) => path === `node-1 ${unit}`)])
-        expect((await ends(hosts, 4, 'resume', ...toFinishGate)).said).toContain(
+        expect((await expectExit(hosts, 4, 'resume', ...toFinishGate)).said).toContain(
           `${unit} has changed: only comments`,
         )
         expect(hosts.file('node-3', unit)).toContain('# managed')
-        await did(hosts, 'node-3', 'iptables -I INPUT -p tcp --dport 5001 -j DROP')
-        expect((await ends(hosts, 3, 'resume', ...toFinishGate)).said).toContain('cannot reach node-3')
-        await did(hosts, 'node-3', 'iptables -D INPUT -p tcp --dport 5001 -j DROP')
+        await runOnHost(hosts, 'node-3', 'iptables -I INPUT -p tcp --dport 5001 -j DROP')
+        expect((await expectExit(hosts, 3, 'resume', ...toFinishGate)).said).toContain('cannot reach node-3')
+        await runOnHost(hosts, 'node-3', 'iptables -D INPUT -p tcp --dport 5001 -j DROP')
         const evha = await resumedUntil(hosts, 'finalSync')
         evha.kill('SIGINT')
         const { stderr } = await evha.ended
@@ -144,14 +144,14 @@ journey(
       (hosts) =>
         witnessed(hosts, async () => {
           const config = `${homeOf('node-1')}/config/evnode.yaml`
-          await did(
+          await runOnHost(
             hosts,
             'node-1',
             `systemd-run -q sh -c 'until pgrep -f "^flock .*/data/" >/dev/null; do sleep 0.3; done; echo "{ broken" >> ${config}'`,
           )
           await killedAfter(hosts, 'warmPeers', 'resume', ...toFinishGate)
           await makesBlocks(hosts, 'node-1')
-          await did(hosts, 'node-1', `grep -q broken ${config}.evha-edited && rm ${config}.evha-edited`)
+          await runOnHost(hosts, 'node-1', `grep -q broken ${config}.evha-edited && rm ${config}.evha-edited`)
           await expect
             .poll(async () => (await hosts.on('node-2', 'systemctl is-active ev-node')).code)
             .toBe(3)
@@ -192,20 +192,20 @@ journey(
 
     stage('a rollback stops nothing when the sequencer could not start', async (hosts) => {
       const [dropIn, store] = [`${unit}.d/50-new.conf`, `${homeOf('node-1')}/data/testapp/MANIFEST`]
-      await did(hosts, 'node-1', `printf '[Service]\\nExecStartPre=/bin/false\\n' > ${dropIn}`)
-      expect((await ends(hosts, 3, 'rollback', 'rollback')).said).toContain(
+      await runOnHost(hosts, 'node-1', `printf '[Service]\\nExecStartPre=/bin/false\\n' > ${dropIn}`)
+      expect((await expectExit(hosts, 3, 'rollback', 'rollback')).said).toContain(
         'ExecStartPre=/bin/false ended with status 1',
       )
-      await did(hosts, 'node-1', `rm ${dropIn}; chown root ${store}`)
-      const { said } = await ends(hosts, 3, 'rollback', 'rollback')
-      await did(hosts, 'node-1', /chown -R [^;]*/.exec(said)?.[0] ?? expect.fail(said))
+      await runOnHost(hosts, 'node-1', `rm ${dropIn}; chown root ${store}`)
+      const { said } = await expectExit(hosts, 3, 'rollback', 'rollback')
+      await runOnHost(hosts, 'node-1', /chown -R [^;]*/.exec(said)?.[0] ?? expect.fail(said))
       await makesBlocks(hosts)
     })
 
     stage(
       'a rollback without a pause leaves one sequencer with finality, and a boot starts no member',
       async (hosts) => {
-        const before = (await runs(hosts, 0, 'report')).users ?? expect.fail()
+        const before = (await expectReport(hosts, 0, 'report')).users ?? expect.fail()
         await withoutPause(hosts, async () => {
           await includesHead(hosts)
           await witnessed(hosts, () => goesAlone(hosts, 'rollback', 'rollback'))
@@ -213,7 +213,7 @@ journey(
         // Whether the source had read the last submission is chance, so its store must not count.
         const journal = readFileSync(join(findRun(hosts.stateDir).dir, 'journal.jsonl'), 'utf8')
         expect(journal).toMatch(/"readDa":\["node-[2-5]"\].*"best":"node-[2-5]"/s)
-        const { outcome, users, pace } = await runs(hosts, 0, 'report')
+        const { outcome, users, pace } = await expectReport(hosts, 0, 'report')
         expect(outcome).toBe('rolledBack')
         expect(users?.held).toBeGreaterThan(before.held)
         // A user's wait lasts until the block, and so is a little longer than the proxy's.
@@ -259,7 +259,7 @@ journey(
     stage("the leader's host is rebooted without evha, with a tunnel, and no user notices", async (hosts) => {
       const leader = await leaderOf(hosts)
       const before = await invocationOn(hosts, leader, 'systemd-journald')
-      await did(hosts, leader, withTunnel(hosts.names.filter((host) => host !== leader)))
+      await runOnHost(hosts, leader, withTunnel(hosts.names.filter((host) => host !== leader)))
       await unnoticed(hosts, async () => {
         await sleep(3_000)
         // The reboot may end the connection before the command has answered. The new boot shows that it worked.
@@ -270,7 +270,7 @@ journey(
         })
         await makesBlocks(hosts)
       })
-      await did(hosts, leader, "journalctl -t evha-guard | grep -q 'planned hand-over'")
+      await runOnHost(hosts, leader, "journalctl -t evha-guard | grep -q 'planned hand-over'")
     })
 
     stage(
@@ -278,7 +278,7 @@ journey(
       async (hosts) => {
         const leader = await leaderOf(hosts)
         // The guard notes no more blocks, and DA gets none.
-        await did(
+        await runOnHost(
           hosts,
           leader,
           `systemctl kill -s STOP evha-guard-ev-node; iptables -A OUTPUT -p tcp --dport 7980 -j REJECT; sleep 3
@@ -286,9 +286,15 @@ journey(
         )
         await hosts.fault('kill', ...hosts.names)
         await hosts.fault('boot', leader)
-        await did(hosts, leader, 'until systemctl is-active -q ev-node; do sleep 0.5; done')
-        const had = Number((await did(hosts, leader, 'cat /var/lib/evha/guard/rolled-back-from')).stdout)
-        await did(hosts, leader, `journalctl -b -u ev-node -o cat | grep 'went back from height ${had} '`)
+        await runOnHost(hosts, leader, 'until systemctl is-active -q ev-node; do sleep 0.5; done')
+        const had = Number(
+          (await runOnHost(hosts, leader, 'cat /var/lib/evha/guard/rolled-back-from')).stdout,
+        )
+        await runOnHost(
+          hosts,
+          leader,
+          `journalctl -b -u ev-node -o cat | grep 'went back from height ${had} '`,
+        )
         const cutMs = Date.now()
         await goesAlone(
           hosts,

@@ -23,7 +23,12 @@ interface Said {
 }
 
 /** Types a command with these gates approved, and expects its exit code. */
-export async function ends(site: Site, code: number, line: Line, ...gates: string[]): Promise<Ended & Said> {
+export async function expectExit(
+  site: Site,
+  code: number,
+  line: Line,
+  ...gates: string[]
+): Promise<Ended & Said> {
   const words = wordsFor(site, line, ...gates)
   const ended = await site.evha(...words)
   const told = `evha ${words.join(' ')}\n${ended.stdout.slice(0, 2_000)}\n${ended.stderr.slice(-3_000)}`
@@ -32,8 +37,13 @@ export async function ends(site: Site, code: number, line: Line, ...gates: strin
 }
 
 /** The same with `--json`, for a command that prints the report of a run. */
-export async function runs(site: Site, code: number, line: Line, ...gates: string[]): Promise<Report & Said> {
-  const { stdout, said } = await ends(site, code, [...wordsFor(site, line), '--json'], ...gates)
+export async function expectReport(
+  site: Site,
+  code: number,
+  line: Line,
+  ...gates: string[]
+): Promise<Report & Said> {
+  const { stdout, said } = await expectExit(site, code, [...wordsFor(site, line), '--json'], ...gates)
   return { ...(JSON.parse(stdout) as Report), said }
 }
 
@@ -49,7 +59,7 @@ export async function migrates(
   line: Line = 'migrate RUNBOOK',
   gates: readonly string[] = toTheEnd,
 ): Promise<Report & Said> {
-  const report = await runs(site, gates.includes('finish') ? 0 : 4, line, ...gates)
+  const report = await expectReport(site, gates.includes('finish') ? 0 : 4, line, ...gates)
   expect(report, report.said.slice(-3_000)).toMatchObject({
     outcome: 'migrated',
     nodesVoting: site.names.length,
@@ -73,7 +83,7 @@ export async function goesAlone(site: Site, line: Line, gate: 'rollback' | 'reco
       ended.stderr,
     ) ?? []
   if (report.state === 'gate.unseen' && Number(signed) === Number(stored) + 1)
-    return runs(site, code, line, gate, 'unseen')
+    return expectReport(site, code, line, gate, 'unseen')
   expect(ended.code, ended.stderr.slice(-3_000)).toBe(code)
   return report
 }

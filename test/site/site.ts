@@ -31,7 +31,7 @@ export interface Site extends Sources {
 export const realNode = (process.env['EVHA_NODE_BIN'] ?? '') !== ''
 
 /** Runs a command on a host, and throws unless it exits 0. */
-export async function did(site: Site, host: string, command: string, stdin = ''): Promise<Ended> {
+export async function runOnHost(site: Site, host: string, command: string, stdin = ''): Promise<Ended> {
   const ended = await site.on(host, command, stdin)
   if (ended.code !== 0) throw new Error(`${host}: ${command}: exit ${ended.code}: ${ended.stderr}`)
   return ended
@@ -39,11 +39,11 @@ export async function did(site: Site, host: string, command: string, stdin = '')
 
 /** The same on all hosts at once. Returns their outputs. */
 export const onAll = (site: Site, command: string, stdin = ''): Promise<string[]> =>
-  Promise.all(site.names.map(async (host) => (await did(site, host, command, stdin)).stdout))
+  Promise.all(site.names.map(async (host) => (await runOnHost(site, host, command, stdin)).stdout))
 
 /** Changes with each start of a unit. */
 export const invocationOn = async (site: Site, host: string, unit = 'ev-node.service'): Promise<string> =>
-  (await did(site, host, `systemctl show ${unit} --property=InvocationID`)).stdout
+  (await runOnHost(site, host, `systemctl show ${unit} --property=InvocationID`)).stdout
 
 export const confirm = ({ chain }: Pick<Site, 'chain'>, ...gates: string[]): string[] =>
   gates.flatMap((gate) => ['--confirm', `${gate}=${chain}`])

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import type { Open } from '../../../src/evnode/rpc/exchange.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { type SlowDa, slowDaAt, slowDaProgram } from '../../hosts/slow-da.ts'
-import { did } from '../../site/site.ts'
+import { runOnHost } from '../../site/site.ts'
 import { makeImages, openContainer, startProject, textOf } from './projects.ts'
 
 export interface DaPlace {
@@ -43,13 +43,13 @@ ask '{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}' /`
 const runningOn = (host: string): Omit<DaPlace, 'start' | 'ownNodes'> => ({
   open: (hosts) => openContainer(hosts, host, 'local-da', port),
   slowDown: async (hosts) => {
-    await did(hosts, host, putInFront(slowPort, startSlowDa), await slowDaProgram(port, slowPort))
+    await runOnHost(hosts, host, putInFront(slowPort, startSlowDa), await slowDaProgram(port, slowPort))
   },
   behindNginx: async (hosts) => {
     const program = process.env['EVHA_NGINX_BIN']
     if (!program) throw new Error("name Debian's nginx in EVHA_NGINX_BIN")
-    await did(hosts, host, 'cat > /opt/evha/nginx.conf', textOf('files/nginx.conf'))
-    await did(hosts, host, putInFront(nginxPort, startNginx), readFileSync(program, 'base64'))
+    await runOnHost(hosts, host, 'cat > /opt/evha/nginx.conf', textOf('files/nginx.conf'))
+    await runOnHost(hosts, host, putInFront(nginxPort, startNginx), readFileSync(program, 'base64'))
   },
   slow: async (hosts) => {
     const { code } = await hosts.on(host, 'systemctl is-active slow-da')
@@ -70,7 +70,7 @@ export const daNodeOn = (host: string): string => `http://${addressOf(host)}:${p
 
 /** A DA node of the network is a relay, which has no data of its own and is lost with its host. */
 export async function startDaNode(hosts: Hosts, host: string): Promise<void> {
-  await did(
+  await runOnHost(
     hosts,
     host,
     `cd /etc/systemd/system
@@ -92,7 +92,7 @@ export const onNetwork: DaPlace = {
       'docker-compose.override.yml': `services: { local-da: { ports: ['${port}:${port}'] } }`,
     })
     for (const host of members) await startDaNode(hosts, host)
-    await did(hosts, 'node-1', 'docker network create chain')
+    await runOnHost(hosts, 'node-1', 'docker network create chain')
     return daNodeOn('node-1')
   },
   ownNodes: members.map(daNodeOn),

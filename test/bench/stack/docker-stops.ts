@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { chainOf, headOf, includesHead, leaderOf, makesBlocks } from '../../site/blocks.ts'
-import { did, invocationOn, until } from '../../site/site.ts'
+import { invocationOn, runOnHost, until } from '../../site/site.ts'
 import { type Outcome, type Scene, tell, types } from './scene.ts'
 
 const restart = 'systemctl restart docker'
@@ -28,10 +28,14 @@ export async function stopDocker({ hosts, da }: Scene): Promise<Outcome> {
   for (const command of stops) {
     await includesHead(hosts)
     const [leader, head, sinceMs] = [await leaderOf(hosts), await headOf(hosts), Date.now()]
-    await did(hosts, leader, command)
+    await runOnHost(hosts, leader, command)
     await makesBlocks(hosts)
     const backMs = Date.now() - sinceMs
-    const said = await did(hosts, leader, `journalctl -t evha-guard --since @${Math.floor(sinceMs / 1_000)}`)
+    const said = await runOnHost(
+      hosts,
+      leader,
+      `journalctl -t evha-guard --since @${Math.floor(sinceMs / 1_000)}`,
+    )
     if (!said.stdout.includes('planned hand-over')) misses.push(`${leader} did not hand over at: ${command}`)
     const { timesMs } = await until('the blocks', () => chainOf(hosts, leader, head))
     const gapMs = Math.max(...timesMs.map((ms, k) => ms - (timesMs[k - 1] ?? ms)))
@@ -40,7 +44,7 @@ export async function stopDocker({ hosts, da }: Scene): Promise<Outcome> {
   // Containers outlive containerd, so the leader has no reason to leave.
   const leader = await leaderOf(hosts)
   const before = await invocationOn(hosts, leader)
-  await did(hosts, leader, 'systemctl restart containerd')
+  await runOnHost(hosts, leader, 'systemctl restart containerd')
   await sleep(10_000)
   await makesBlocks(hosts)
   if (before !== (await invocationOn(hosts, leader))) misses.push(`containerd's restart has ended ${leader}`)

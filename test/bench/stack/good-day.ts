@@ -7,7 +7,7 @@ import type { Hosts } from '../../hosts/hosts.ts'
 import type { SlowDa } from '../../hosts/slow-da.ts'
 import { heightOf, includedOf, namespacesOf } from '../../site/blocks.ts'
 import { DaRecord } from '../../site/da-record.ts'
-import { did, until } from '../../site/site.ts'
+import { runOnHost, until } from '../../site/site.ts'
 import { witnessToken } from '../../site/witness.ts'
 import { watchAlerts } from './alerts.ts'
 import { textOf } from './projects.ts'
@@ -90,7 +90,7 @@ async function sampleOf(hosts: Hosts, sinceMs: number): Promise<Sample> {
   const read = `set -o pipefail; systemctl show --value -p InvocationID ev-node evha-guard-ev-node | xargs
 journalctl -q -o cat --since @${Math.floor(sinceMs / 1_000)} SYSLOG_IDENTIFIER=evha-guard + _SYSTEMD_UNIT=evha-guard-ev-node.service | sed -n '/evha:/p'`
   const members = hosts.names.map(async (host): Promise<Member> => {
-    const [invocations = '', ...actions] = (await did(hosts, host, read)).stdout.trimEnd().split('\n')
+    const [invocations = '', ...actions] = (await runOnHost(hosts, host, read)).stdout.trimEnd().split('\n')
     if (invocations.split(' ').length !== 2) actions.push('its member or its guard does not run')
     const [term, included] = [await termOf(hosts, host), await includedOf(hosts, host)]
     return { host, invocations, term, included, actions }
@@ -160,7 +160,7 @@ async function delaySome(slow: SlowDa, signal: AbortSignal): Promise<number> {
 async function processesOn(hosts: Hosts): Promise<Record<string, readonly number[]>> {
   const sums: Record<string, readonly number[]> = {}
   for (const host of [...hosts.names, proxyHost]) {
-    const { stdout } = await did(hosts, host, 'sh', textOf('processes.sh'))
+    const { stdout } = await runOnHost(hosts, host, 'sh', textOf('processes.sh'))
     for (const line of stdout.split('\n').filter(Boolean).sort()) {
       const [unit, program, ...numbers] = line.split(' ')
       const name = `${host} ${unit} ${program}`

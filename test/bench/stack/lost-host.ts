@@ -6,7 +6,7 @@ import type { CheckReport } from '../../../src/run/api.ts'
 import { writes } from '../../fixes.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { chainOf, headOf, leaderOf, makesBlocks } from '../../site/blocks.ts'
-import { did, until } from '../../site/site.ts'
+import { runOnHost, until } from '../../site/site.ts'
 import { daNodeOn, startDaNode } from './da.ts'
 import { Finality } from './finality.ts'
 import { Miss, newHost, type Outcome, type Scene, spareHost, tell, types } from './scene.ts'
@@ -36,7 +36,7 @@ async function loseLeader(hosts: Hosts, host: string) {
   if ((await leaderOf(hosts)) !== host) await types(hosts, [0], `restart RUNBOOK --leader ${host}`, 'restart')
   await sleep(15_000)
   // A usual kernel writes dirty pages within 30 s; that of the test machine may keep them for minutes.
-  await did(hosts, host, 'sync -f / /var/lib')
+  await runOnHost(hosts, host, 'sync -f / /var/lib')
   await sleep(3_000 + Math.random() * 6_000)
   if ((await leaderOf(hosts)) !== host) throw new Miss(`${host} has lost the lead without a fault`)
   const others = hosts.names.filter((name) => name !== host)

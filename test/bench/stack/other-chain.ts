@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Hosts } from '../../hosts/hosts.ts'
 import { otherChainBeside } from '../../hosts/other-chain.ts'
 import { headOf, includedOf, leaderOf, makesBlocks } from '../../site/blocks.ts'
-import { did } from '../../site/site.ts'
+import { runOnHost } from '../../site/site.ts'
 import { Finality } from './finality.ts'
 import { Miss, type Outcome, proxyHost, type Scene, tell, types } from './scene.ts'
 
@@ -48,9 +48,9 @@ export async function otherChain({ hosts, da }: Scene): Promise<Outcome> {
   if (!/included\s+heights\s+are\s+false/.test(said)) misses.push('check named no false included height')
   if (said.includes('guard-cannot-read-da')) misses.push('check said that a guard cannot read DA')
   const leader = await leaderOf(hosts)
-  await did(hosts, leader, 'systemctl kill --kill-who=main -s KILL ev-node')
+  await runOnHost(hosts, leader, 'systemctl kill --kill-who=main -s KILL ev-node')
   await makesBlocks(hosts, ...hosts.names.filter((host) => host !== leader))
-  await did(hosts, proxyHost, `systemctl restart evha-proxy-${hosts.chain}`)
+  await runOnHost(hosts, proxyHost, `systemctl restart evha-proxy-${hosts.chain}`)
   tell('failover', { from: leader, to: await leaderOf(hosts), ...(await heights()) })
   await sleep(Math.max(0, untilMs - Date.now()))
 

@@ -8,7 +8,7 @@ import {
   startRegistry,
   useRegistry,
 } from '../../hosts/registry.ts'
-import { did } from '../../site/site.ts'
+import { runOnHost } from '../../site/site.ts'
 import { Miss, type Outcome, type Scene, types } from './scene.ts'
 
 const builder = 'node-1'
@@ -30,10 +30,14 @@ export async function ownImage({ hosts }: Scene): Promise<Outcome> {
   for (const host of hosts.names) await useRegistry(hosts, host)
   for (const program of ['evm', 'ev-reth']) {
     const [base, name] = [`example/${program}:v1`, nameOf(program)]
-    await did(hosts, builder, `${build(base, theirs, name)}; docker push ${name}; ${build(base, ours, name)}`)
+    await runOnHost(
+      hosts,
+      builder,
+      `${build(base, theirs, name)}; docker push ${name}; ${build(base, ours, name)}`,
+    )
   }
   const tagged = async () =>
-    (await did(hosts, builder, `docker image inspect --format '{{.Id}}' ${names.join(' ')}`)).stdout
+    (await runOnHost(hosts, builder, `docker image inspect --format '{{.Id}}' ${names.join(' ')}`)).stdout
   const before = await tagged()
 
   const refusal = await types(
@@ -53,7 +57,7 @@ export async function ownImage({ hosts }: Scene): Promise<Outcome> {
     const other = choices['from the registry with that of the client from the registry']
     const byDigest = other?.[other.indexOf(option) + 1]?.replace(`:v${round}@`, '@')
     for (const host of hosts.names)
-      await did(hosts, host, `docker pull -q ${byDigest} && docker tag ${byDigest} ${pinned}`)
+      await runOnHost(hosts, host, `docker pull -q ${byDigest} && docker tag ${byDigest} ${pinned}`)
   }
   await types(hosts, [0], 'resume', 'restart')
 
@@ -62,7 +66,7 @@ export async function ownImage({ hosts }: Scene): Promise<Outcome> {
     if (!gate.includes(id)) misses.push(`the gate did not show ${id}`)
   const runs: Record<string, string[]> = {}
   for (const host of hosts.names) {
-    const lines = (await did(hosts, host, releases)).stdout.split('\n').filter(Boolean)
+    const lines = (await runOnHost(hosts, host, releases)).stdout.split('\n').filter(Boolean)
     runs[host] = [(await hasContainerdStore(hosts, host)) ? 'containerd' : 'classic', ...lines]
     // Before a migration only the sequencer's host runs anything.
     if (lines.length === 0 && host !== builder) continue

@@ -6,7 +6,7 @@ import { labGenesis } from '../../../lab/genesis.ts'
 import type { Open } from '../../../src/evnode/rpc/exchange.ts'
 import { connectOn } from '../../hosts/connect.ts'
 import type { Hosts } from '../../hosts/hosts.ts'
-import { did, until } from '../../site/site.ts'
+import { runOnHost, until } from '../../site/site.ts'
 import { accounts } from './wallets.ts'
 
 export interface Deployment {
@@ -28,7 +28,7 @@ const publicFlags = [
 
 export const textOf = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8')
 
-export const makeImages = (hosts: Hosts, host: string) => did(hosts, host, 'sh', textOf('images.sh'))
+export const makeImages = (hosts: Hosts, host: string) => runOnHost(hosts, host, 'sh', textOf('images.sh'))
 
 /** Writes a project into a folder of its own, and starts it. */
 export async function startProject(
@@ -39,9 +39,9 @@ export async function startProject(
 ): Promise<void> {
   for (const [file, text] of Object.entries(files)) {
     const mode = file.endsWith('.sh') ? 755 : 600
-    await did(hosts, host, `install -D -m ${mode} /dev/stdin /srv/${name}/${file}`, text)
+    await runOnHost(hosts, host, `install -D -m ${mode} /dev/stdin /srv/${name}/${file}`, text)
   }
-  await did(hosts, host, `cd /srv/${name} && docker compose up -d`)
+  await runOnHost(hosts, host, `cd /srv/${name} && docker compose up -d`)
 }
 
 /** Starts the sequencer and the full node, and waits for the first blocks. */
@@ -83,6 +83,6 @@ export async function startChain(hosts: Hosts, daAddress: string, wish: Deployme
 /** A port of a container, published or not. Its address holds until the container starts again. */
 export async function openContainer(hosts: Hosts, host: string, name: string, port: number): Promise<Open> {
   const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}'
-  const { stdout } = await did(hosts, host, `docker inspect --format '${format}' ${name}`)
+  const { stdout } = await runOnHost(hosts, host, `docker inspect --format '${format}' ${name}`)
   return connectOn(hosts.dir, host, stdout.trim(), port)
 }

@@ -7,7 +7,7 @@ import { writes } from '../../fixes.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { includesHead, leaderOf } from '../../site/blocks.ts'
 import { toFinishGate, toTheEnd } from '../../site/operator.ts'
-import { did, invocationOn } from '../../site/site.ts'
+import { invocationOn, runOnHost } from '../../site/site.ts'
 import { Witness } from '../../site/witness.ts'
 import { passes, surprise } from '../surprises/surprise.ts'
 import { burst } from './burst.ts'
@@ -64,7 +64,7 @@ async function rehearsal({ hosts }: Scene): Promise<Outcome> {
   const digest = /--rehearsal\s+(\w+)/.exec(said)?.[1]
   if (digest === undefined) throw new Miss(`the rehearsal printed no digest: ${said.slice(-1_000)}`)
   writeFileSync(digestFile(hosts), digest)
-  const left = (await did(hosts, spareHost, 'docker ps -aq')).stdout
+  const left = (await runOnHost(hosts, spareHost, 'docker ps -aq')).stdout
   const transfersOfRehearsal = said.split('\n').filter((line) => /\blost\b/.test(line))
   return { transfersOfRehearsal, misses: left === '' ? [] : ['containers are left on the spare host'] }
 }
@@ -107,7 +107,7 @@ async function repair({ hosts }: Scene): Promise<Outcome> {
   const [, , member = ''] = hosts.names
   await types(hosts, [0], recipe('evha restart RUNBOOK --node node-2', { 'node-2': member }), 'restart')
   const empty = `systemctl stop ev-node ev-node-client && cd /var/lib && rm -r ev-node/data ev-node/raft ev-node-client/datadir/*`
-  await did(hosts, member, empty)
+  await runOnHost(hosts, member, empty)
   await types(hosts, [0], recipe('evha repair runbook.yaml node-3', { 'node-3': member }), 'repair')
   return {}
 }
@@ -115,7 +115,7 @@ async function repair({ hosts }: Scene): Promise<Outcome> {
 /** A bare host takes the place of node-3. */
 async function replace({ hosts }: Scene): Promise<Outcome> {
   await types(hosts, [0], recipe('evha restart RUNBOOK --node node-2', { 'node-2': 'node-3' }), 'restart')
-  await did(hosts, 'node-3', 'systemctl disable --now ev-node ev-node-client')
+  await runOnHost(hosts, 'node-3', 'systemctl disable --now ev-node ev-node-client')
   const text = readFileSync(hosts.runbook, 'utf8').replaceAll(addressOf('node-3'), addressOf(newHost))
   writeFileSync(hosts.runbook, text)
   await writes({ 'nodes.2.name': newHost })(hosts, '')

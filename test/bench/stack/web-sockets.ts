@@ -6,7 +6,7 @@ import { WebSocket } from 'ws'
 import { connectOn } from '../../hosts/connect.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { leaderOf, makesBlocks } from '../../site/blocks.ts'
-import { did, onAll } from '../../site/site.ts'
+import { onAll, runOnHost } from '../../site/site.ts'
 import { Miss, type Outcome, proxyHost, type Scene, tell, types } from './scene.ts'
 
 const headMaxMs = 60_000
@@ -38,7 +38,7 @@ async function serving(hosts: Hosts): Promise<string[]> {
 /** A leader's client gets none, so the lead moves once. */
 async function unserved(hosts: Hosts): Promise<string[]> {
   const before = await serving(hosts)
-  await did(hosts, await leaderOf(hosts), 'systemctl restart ev-node')
+  await runOnHost(hosts, await leaderOf(hosts), 'systemctl restart ev-node')
   await makesBlocks(hosts)
   const after = await serving(hosts)
   tell('subscriptions', { before, after })
@@ -62,8 +62,8 @@ export async function webSockets({ hosts }: Scene): Promise<Outcome> {
   }
   const rule = (verb: string) =>
     `iptables ${verb} INPUT -p tcp --dport 8546 -j REJECT --reject-with tcp-reset`
-  await did(hosts, 'node-2', rule('-I'))
+  await runOnHost(hosts, 'node-2', rule('-I'))
   if (!(await check(hosts)).includes(finding)) misses.push('check passes a forwarder that leads nowhere')
-  await did(hosts, 'node-2', rule('-D'))
+  await runOnHost(hosts, 'node-2', rule('-D'))
   return { misses }
 }

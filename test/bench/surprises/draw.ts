@@ -8,7 +8,7 @@ import type { Hosts } from '../../hosts/hosts.ts'
 import type { Random } from '../../sim/random.ts'
 import { leaderOf } from '../../site/blocks.ts'
 import { noteMoment } from '../../site/faults.ts'
-import { did } from '../../site/site.ts'
+import { runOnHost } from '../../site/site.ts'
 
 export const kinds = ['file', 'throttle', 'port'] as const
 export type Kind = (typeof kinds)[number]
@@ -40,7 +40,9 @@ const listFiles = (home: string) =>
 
 async function drawFile(hosts: Hosts, host: string, random: Random): Promise<Drawn> {
   const { home } = loadRunbook(hosts.runbook).nodes.find(({ name }) => name === host) ?? { home: '' }
-  const files = [...(await did(hosts, host, listFiles(home))).stdout.matchAll(/^(\d+) (\d+) ((.*)\/.*)$/gm)]
+  const files = [
+    ...(await runOnHost(hosts, host, listFiles(home))).stdout.matchAll(/^(\d+) (\d+) ((.*)\/.*)$/gm),
+  ]
   // The directory comes first, or a database's many files would crowd out the others.
   const dir = random.pick([...new Set(files.map((one) => one[4]))])
   const [, size = '', blocks = '', path = ''] = random.pick(files.filter((one) => one[4] === dir))
@@ -56,7 +58,7 @@ async function drawFile(hosts: Hosts, host: string, random: Random): Promise<Dra
     what: `${path} is ${how}`,
     strike: () => {
       noteMoment(hosts.dir, `${path} is ${how}`)
-      return did(hosts, host, `${command} ${quote(path)}`)
+      return runOnHost(hosts, host, `${command} ${quote(path)}`)
     },
     lift: () => Promise.resolve(),
   }
@@ -79,7 +81,9 @@ function drawThrottle(hosts: Hosts, host: string, random: Random): Drawn {
 const daPort = 7980
 
 async function drawPort(hosts: Hosts, host: string, random: Random): Promise<Drawn> {
-  const listening = [...(await did(hosts, host, 'ss -Hltn')).stdout.matchAll(/^(?:\S+ +){3}\S+:(\d+) /gm)]
+  const listening = [
+    ...(await runOnHost(hosts, host, 'ss -Hltn')).stdout.matchAll(/^(?:\S+ +){3}\S+:(\d+) /gm),
+  ]
   const own = [...new Set(listening.map(([, port]) => Number(port)))].sort((a, b) => a - b)
   // Members dial each other's ports and DA, and nobody's SSH.
   const [way, chain, port] = random.pick([

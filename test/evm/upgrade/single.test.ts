@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { clientUnit } from '../../embedded/client-at-rest.ts'
 import { withLab } from '../../embedded/lab.ts'
 import { makesBlocks } from '../../site/blocks.ts'
-import { check, ends, runs } from '../../site/operator.ts'
+import { check, expectExit, expectReport } from '../../site/operator.ts'
 import { onAll } from '../../site/site.ts'
 
 test("a single sequencer's clients get the flags by the printed command, and their old unit after a wrong flag", () =>
@@ -15,13 +15,13 @@ test("a single sequencer's clients get the flags by the printed command, and the
       const cure = async () =>
         (await check(lab)).findings.find(({ id }) => id === 'client-cannot-go-back')?.cure
       const before = await units()
-      const { said } = await ends(lab, 5, 'restart RUNBOOK --client-flag no-such-flag', 'restart')
+      const { said } = await expectExit(lab, 5, 'restart RUNBOOK --client-flag no-such-flag', 'restart')
       expect(said).toMatch(/node-1: with the new files its execution client says: .*no-such-flag/)
       expect(await units()).toEqual(before)
 
       const [, printed = ''] = /evha (restart .*)$/.exec((await cure()) ?? '') ?? []
       const words = printed.replace(/ --state-dir \S+/, '')
-      expect(await runs(lab, 0, words, 'restart')).toMatchObject({ hashContinuity: true })
+      expect(await expectReport(lab, 0, words, 'restart')).toMatchObject({ hashContinuity: true })
       await makesBlocks(lab, 'node-1')
       expect(await cure()).toBeUndefined()
     },

@@ -30,20 +30,20 @@ day(
 
 day('after Ctrl-C, a resume asks again before it restarts the other nodes', async (today) => {
   await today.migrated()
-  await today.ends(130, `${restart} --config raft.send_timeout=472ms`, {
+  await today.expectExit(130, `${restart} --config raft.send_timeout=472ms`, {
     restartNode: after(() => today.pressCtrlC()),
   })
-  await today.ends(4, 'resume')
+  await today.expectExit(4, 'resume')
   expect(withSetting(today, '472ms')).toHaveLength(1)
-  await today.ends(0, `resume ${confirm('restart')}`)
+  await today.expectExit(0, `resume ${confirm('restart')}`)
   expect(withSetting(today, '472ms')).toEqual(namesOf(today))
 })
 
 day('no restart begins while a member is away', async (today) => {
   await today.migrated()
-  await today.does('node-3', `systemctl stop ${unit}`)
+  await today.runOnHost('node-3', `systemctl stop ${unit}`)
   const before = invocations(today)
-  expect((await today.ends(3, restart)).said).toContain('node-3')
+  expect((await today.expectExit(3, restart)).said).toContain('node-3')
   expect(invocations(today)).toEqual(before)
 })
 
@@ -51,7 +51,7 @@ day('no restart begins while a member is away', async (today) => {
 const leaderStops = (today: Day) => {
   let hasStopped = false
   return atStart(async () => {
-    if (!hasStopped) await today.does(today.writer, `systemctl stop ${unit}`)
+    if (!hasStopped) await today.runOnHost(today.writer, `systemctl stop ${unit}`)
     hasStopped = true
     await today.nextBlock()
   })
@@ -77,7 +77,7 @@ day(
     const follower = namesOf(today).find((name) => name !== today.writer)
     const before = invocations(today)
     const drill = `${recipe('evha drill runbook.yaml --by kill', { 'runbook.yaml': 'RUNBOOK' }).join(' ')} --node ${follower} ${confirm('drill')}`
-    await today.ends(1, drill, { strikeNode: leaderStops(today) })
+    await today.expectExit(1, drill, { strikeNode: leaderStops(today) })
     expect(invocations(today)).toEqual(before)
   },
 )
@@ -91,18 +91,18 @@ day(
     await today.killed('before', 'strikeNode', drill)
     expect((await today.run(4, 'resume')).state).toBe('gate.drill')
     await today.killed('before', 'strikeNode', `resume ${confirm('drill')}`)
-    await today.ends(5, 'abort')
+    await today.expectExit(5, 'abort')
     expect(invocations(today)).toEqual(before)
-    await today.ends(0, drill)
+    await today.expectExit(0, drill)
 
-    await today.does('node-1', `systemctl stop ${unit}; rm -rf ${home}/data`)
-    await today.ends(0, repair('node-1'))
+    await today.runOnHost('node-1', `systemctl stop ${unit}; rm -rf ${home}/data`)
+    await today.expectExit(0, repair('node-1'))
     expect(await today.run(0, 'status')).toMatchObject({ state: 'gate.finish' })
 
     // The finish changes node-1 and node-2, and fails on node-3.
-    await today.does('node-3', `mkdir /etc/systemd/system/${unit}.d/evha-member-fence.sh.new`)
+    await today.runOnHost('node-3', `mkdir /etc/systemd/system/${unit}.d/evha-member-fence.sh.new`)
     expect((await today.run(1, `resume ${confirm('finish')}`)).state).toBe('finish')
-    await today.ends(5, `rollback ${confirm('rollback')}`)
+    await today.expectExit(5, `rollback ${confirm('rollback')}`)
     expect(await today.nextBlock()).toBe('node-1 alone')
     expect((await today.on('node-2', `systemctl start ${unit}`)).code).toBe(1)
   },
@@ -113,9 +113,9 @@ day(
   { hosts: 5 },
   async (today) => {
     await today.migrated()
-    await today.does('node-5', `systemctl stop ${unit}`)
-    await today.does('node-3', `systemctl stop ${unit}; rm -rf ${home}/raft`)
-    expect((await today.ends(3, repair('node-3'))).said).toContain(
+    await today.runOnHost('node-5', `systemctl stop ${unit}`)
+    await today.runOnHost('node-3', `systemctl stop ${unit}; rm -rf ${home}/raft`)
+    expect((await today.expectExit(3, repair('node-3'))).said).toContain(
       'node-5 is out of the cluster as well as node-3',
     )
     const report = await today.run(0, `${repair('node-3')} --without node-5`)
@@ -125,7 +125,7 @@ day(
 
 day('a repair without a quorum says what can still be done, with the safest way first', async (today) => {
   await today.migrated()
-  for (const node of ['node-2', 'node-3']) await today.does(node, `systemctl stop ${unit}`)
+  for (const node of ['node-2', 'node-3']) await today.runOnHost(node, `systemctl stop ${unit}`)
   const { failure } = await today.run(3, repair('node-3'))
   expect(failure?.message).toMatch(/^\d of 3 nodes run, but a majority is 2/)
   expect(failure?.hint).toMatch(
@@ -140,7 +140,7 @@ async function three(today: Day): Promise<void> {
 }
 
 async function retire(today: Day, ...names: string[]): Promise<void> {
-  for (const name of names) await today.does(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
+  for (const name of names) await today.runOnHost(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
 }
 
 day(
@@ -174,8 +174,8 @@ day(
   async (today) => {
     await three(today)
     today.names(1, 2, 3, 4, 5)
-    await today.ends(4, 'replace RUNBOOK')
-    await today.ends(5, 'abort')
+    await today.expectExit(4, 'replace RUNBOOK')
+    await today.expectExit(5, 'abort')
     expect(today.host('node-4').files.exists(`${home}/config/signer.json`)).toBe(false)
     await today.killed('after', 'startWaiting', replace)
     expect(await today.nextBlock()).toBe('the cluster')
@@ -195,7 +195,7 @@ day(
     await today.nextBlock()
     today.names(1, 2, 4)
     const before = ['node-1', 'node-2'].map((name) => today.invocationOn(name))
-    const starts = atStart(() => today.does('node-3', `systemctl start ${unit}; sleep 2`))
+    const starts = atStart(() => today.runOnHost('node-3', `systemctl start ${unit}; sleep 2`))
     const { said } = await today.type(replace, { arm: starts })
     expect(['node-1', 'node-2'].map((name) => today.invocationOn(name))).toEqual(before)
     expect(said).toContain('node-3 is being removed but still runs')
@@ -211,16 +211,18 @@ day(
   async (today) => {
     await today.migrated('at the finish gate')
     expect(await today.check(0)).toMatchObject({ state: 'healthy', spare: 1 })
-    for (const name of ['node-2', 'node-3']) await today.does(name, `systemctl stop ${unit}`)
-    expect((await today.ends(4, `resume ${confirm('finish')}`)).said).toContain('you cannot approve this yet')
+    for (const name of ['node-2', 'node-3']) await today.runOnHost(name, `systemctl stop ${unit}`)
+    expect((await today.expectExit(4, `resume ${confirm('finish')}`)).said).toContain(
+      'you cannot approve this yet',
+    )
 
-    await today.does('node-2', `systemctl start ${unit}`)
-    await today.does('node-3', `rm -rf ${home}/data`)
+    await today.runOnHost('node-2', `systemctl start ${unit}`)
+    await today.runOnHost('node-3', `rm -rf ${home}/data`)
     await today.nextBlock()
     expect(await today.run(0, `resume ${confirm('finish')}`)).toMatchObject({ state: 'done', nodesVoting: 2 })
     const degraded = await today.check(3)
     expect(degraded).toMatchObject({ state: 'degraded', spare: 0 })
-    expect(JSON.parse((await today.ends(0, 'explain --json')).stdout)).toMatchObject({
+    expect(JSON.parse((await today.expectExit(0, 'explain --json')).stdout)).toMatchObject({
       runningNow: expect.stringContaining('not voting: node-3; failures tolerated: none'),
       producing: { state: 'degraded', spare: 0 },
     })
@@ -233,12 +235,12 @@ day(
   'all members are stopped: check and explain end with 6, and the printed starts bring the cluster back',
   async (today) => {
     await today.migrated()
-    for (const name of namesOf(today)) await today.does(name, `systemctl stop ${unit}`)
+    for (const name of namesOf(today)) await today.runOnHost(name, `systemctl stop ${unit}`)
     const down = await today.check(6)
     expect(down).toMatchObject({ isCluster: true, state: 'down' })
-    await today.ends(6, 'explain')
+    await today.expectExit(6, 'explain')
     for (const { host, cure } of down.blockers.filter(({ cure }) => cure.startsWith('on node-')))
-      await today.does(host, cure.replace(`on ${host}: `, ''))
+      await today.runOnHost(host, cure.replace(`on ${host}: `, ''))
     await today.nextBlock()
     await today.wait(5_000)
     expect(await today.check(0)).toMatchObject({ state: 'healthy' })
@@ -254,7 +256,7 @@ day(
     const { blockers } = await today.check(3)
     expect(blockers.map(({ host }) => host)).toEqual(['node-4', 'node-5'])
     const typed = /evha replace [^`;]*/.exec(blockers[0]?.cure ?? '')?.[0] ?? expect.fail(blockers[0]?.cure)
-    await today.ends(0, `${typed} ${confirm('replace')}`)
+    await today.expectExit(0, `${typed} ${confirm('replace')}`)
     await today.check(0)
     today.names(1, 2, 3)
     today.sim.quorum = 3
@@ -277,11 +279,11 @@ day('a wrong source gives one finding, with the node that signs and the line to 
 day('a restart of one member touches no other, and another member leads afterwards', async (today) => {
   await today.migrated()
   const [leader, before] = [today.writer, invocations(today)]
-  await today.ends(0, `restart RUNBOOK --node ${leader} ${confirm('restart')}`)
+  await today.expectExit(0, `restart RUNBOOK --node ${leader} ${confirm('restart')}`)
   expect(namesOf(today).filter((name, k) => today.invocationOn(name) !== before[k])).toEqual([leader])
   expect(await today.nextBlock()).toBe('the cluster')
   expect(today.writer).not.toBe(leader)
-  expect((await today.ends(2, `${restart} --node node-9`)).said).toContain('has no node node-9')
+  expect((await today.expectExit(2, `${restart} --node node-9`)).said).toContain('has no node node-9')
 })
 
 day('a member that is elected again is restarted again, five times at most', async (today) => {
@@ -291,7 +293,7 @@ day('a member that is elected again is restarted again, five times at most', asy
   const leadsAgain = after(async () => {
     restarts += 1
     while (today.writer !== leader) {
-      await today.does(today.writer, `systemctl restart ${unit}`)
+      await today.runOnHost(today.writer, `systemctl restart ${unit}`)
       await today.wait(20_000)
     }
   })
@@ -301,8 +303,8 @@ day('a member that is elected again is restarted again, five times at most', asy
 
 day('no host reboots while a boot would not start one of the nodes', async (today) => {
   await today.migrated()
-  await today.does('node-3', `systemctl disable ${unit}`)
-  expect((await today.ends(3, recipe('evha restart RUNBOOK --reboot').join(' '))).said).toContain(
+  await today.runOnHost('node-3', `systemctl disable ${unit}`)
+  expect((await today.expectExit(3, recipe('evha restart RUNBOOK --reboot').join(' '))).said).toContain(
     `node-3: a reboot does not start ${unit}`,
   )
 })
@@ -310,17 +312,17 @@ day('no host reboots while a boot would not start one of the nodes', async (toda
 day('a repair of no member, or of a healthy one, is refused', async (today) => {
   await today.migrated()
   const before = invocations(today)
-  expect((await today.ends(2, repair('node-9'))).said).toMatch(/no node node-9.*node-1, node-2, node-3/)
-  expect((await today.ends(3, repair('node-2'))).said).toContain('node-2 needs no repair')
+  expect((await today.expectExit(2, repair('node-9'))).said).toMatch(/no node node-9.*node-1, node-2, node-3/)
+  expect((await today.expectExit(3, repair('node-2'))).said).toContain('node-2 needs no repair')
   expect(invocations(today)).toEqual(before)
 })
 
 day('a member cannot start while a repair copies its store', async (today) => {
   await today.migrated()
-  await today.does('node-3', `systemctl stop ${unit}; rm -rf ${home}/data`)
+  await today.runOnHost('node-3', `systemctl stop ${unit}; rm -rf ${home}/data`)
   const codes: unknown[] = []
   const starts = atStart(async () => codes.push((await today.on('node-3', `systemctl start ${unit}`)).code))
-  await today.ends(0, repair('node-3'), { copyStore: starts })
+  await today.expectExit(0, repair('node-3'), { copyStore: starts })
   expect(codes).toEqual([1])
 })
 
@@ -331,7 +333,7 @@ day('five become three, once the leaving members are down', { hosts: 5 }, async 
     /^node-3 and node-5 are being removed but still run/,
   )
   for (const name of ['node-3', 'node-5'])
-    await today.does(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
+    await today.runOnHost(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
   expect(await today.run(0, replace)).toMatchObject({ outcome: 'replaced', nodesVoting: 3, nodesTotal: 3 })
   expect(await today.nextBlock()).toBe('the cluster')
 })
@@ -342,8 +344,8 @@ day(
   'all members get another block time at one height, and stay halted until the next gate',
   async (today) => {
     await today.migrated()
-    await today.ends(0, 'restart RUNBOOK --halt --config node.block_time=1500ms --dry-run')
-    await today.ends(4, `${slower} --halt`)
+    await today.expectExit(0, 'restart RUNBOOK --halt --config node.block_time=1500ms --dry-run')
+    await today.expectExit(4, `${slower} --halt`)
     await today.makesNoBlock(60_000)
     for (const name of namesOf(today))
       expect((await today.on(name, `systemctl show ${unit} --property=UnitFileState`)).stdout).toContain(
@@ -366,7 +368,7 @@ day('an interrupted restart of all goes back, until a block is made with the new
     ['startAll', 'abort', namesOf(today)],
   ] as const) {
     await today.killed('after', step, slower)
-    await today.ends(5, line)
+    await today.expectExit(5, line)
     expect([step, withSetting(today, '1500ms'), await today.nextBlock()]).toEqual([
       step,
       changed,
@@ -377,7 +379,7 @@ day('an interrupted restart of all goes back, until a block is made with the new
 
 day('a host is lost while the chain is halted, and the others start', async (today) => {
   await today.migrated()
-  await today.ends(4, `${recipe('evha restart RUNBOOK --halt').join(' ')} ${confirm('restart')}`)
+  await today.expectExit(4, `${recipe('evha restart RUNBOOK --halt').join(' ')} ${confirm('restart')}`)
   today.cutOff('node-3')
   expect((await today.run(5, `resume ${confirm('start')}`)).leftBehind.join()).toContain(
     'node-3 did not answer',
@@ -387,17 +389,17 @@ day('a host is lost while the chain is halted, and the others start', async (tod
 
 day('no run starts members that another run has stopped since', async (today) => {
   await today.migrated()
-  await today.ends(4, `${slower} --halt`)
-  await today.does('node-2', 'echo other > /var/lib/evha/halted-by')
-  await today.ends(5, `resume ${confirm('start')}`)
+  await today.expectExit(4, `${slower} --halt`)
+  await today.runOnHost('node-2', 'echo other > /var/lib/evha/halted-by')
+  await today.expectExit(5, `resume ${confirm('start')}`)
   await today.makesNoBlock(10_000)
 })
 
 day('stopped members are the only cause, and what follows from them stands under it', async (today) => {
   await today.migrated()
   today.set('traffic', { port: 9090, listen: 9190, proxies: [{ name: 'node-1' }] })
-  for (const { name } of today.sim.hosts) await today.does(name, `systemctl stop ${unit}`)
-  const { said } = await today.ends(6, 'check RUNBOOK')
+  for (const { name } of today.sim.hosts) await today.runOnHost(name, `systemctl stop ${unit}`)
+  const { said } = await today.expectExit(6, 'check RUNBOOK')
   expect(said).not.toMatch(/traffic-port-closed|reaches DA/)
   expect(said).toContain('so every node: not checked')
 })

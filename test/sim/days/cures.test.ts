@@ -7,13 +7,13 @@ import { atEnd } from './parts.ts'
 
 const config = '/var/lib/ev-node/config/evnode.yaml'
 const repair = `repair RUNBOOK node-3 ${confirm('repair')}`
-const stop = (today: Day, node = 'node-3') => today.does(node, `systemctl stop ${unit}`)
-const start = (today: Day) => today.does('node-3', `systemctl start ${unit}`)
+const stop = (today: Day, node = 'node-3') => today.runOnHost(node, `systemctl stop ${unit}`)
+const start = (today: Day) => today.runOnHost('node-3', `systemctl start ${unit}`)
 
 /** Configuration management writes a short Raft log into the file of node-2. */
 async function shortensLog(today: Day): Promise<void> {
   const text = today.host('node-2').files.read(config) ?? ''
-  await today.does(
+  await today.runOnHost(
     'node-2',
     `printf %s '${text.replace(/trailing_logs: \d+/, 'trailing_logs: 30')}' > ${config}`,
   )
@@ -36,7 +36,7 @@ day('a restart fails while the finding stands for which check has printed it', a
     failure: { changedAnything: 'yes', hint: expect.stringContaining(`on node-2: journalctl -u ${unit}`) },
   })
   expect(report.failure?.hint).not.toContain('evha restart')
-  const { said } = await today.ends(1, 'resume')
+  const { said } = await today.expectExit(1, 'resume')
   expect(said).toMatch(
     /the problem that it should fix is still there.*is done, but the finding trailing-logs-few remains/,
   )
@@ -83,28 +83,28 @@ day(
 day('a repair says that it does not know, when its host no longer answers', async (today) => {
   await today.migrated()
   await stop(today)
-  const { said } = await today.ends(0, repair, { letGo: atEnd(() => today.cutOff('node-3')) })
+  const { said } = await today.expectExit(0, repair, { letGo: atEnd(() => today.cutOff('node-3')) })
   expect(said).toMatch(/does not know whether this command has fixed its findings.*node-3.*Type: evha check/)
 })
 
 day('check --fix fails while a warning stands that it has fixed', async (today) => {
   await today.migrated()
-  await today.does('node-2', `systemctl disable ${unit}`)
+  await today.runOnHost('node-2', `systemctl disable ${unit}`)
   let isOver = false
   const playbook = async () => {
-    while (!isOver) await today.does('node-2', `systemctl disable ${unit}`).then(() => today.wait(5))
+    while (!isOver) await today.runOnHost('node-2', `systemctl disable ${unit}`).then(() => today.wait(5))
   }
   const running = playbook()
-  const { stdout, stderr } = await today.ends(1, 'check RUNBOOK --fix --yes --json')
+  const { stdout, stderr } = await today.expectExit(1, 'check RUNBOOK --fix --yes --json')
   isOver = true
   await running
   expect(JSON.parse(stdout).cure).toMatchObject({ state: 'stands', findings: [{ id: 'unit-disabled' }] })
   expect(stderr).not.toContain('evha can fix 1 of these')
-  expect((await today.ends(0, 'check RUNBOOK --fix --yes')).said).toContain('fixed 1 of 1')
+  expect((await today.expectExit(0, 'check RUNBOOK --fix --yes')).said).toContain('fixed 1 of 1')
 })
 
 day('the repair of a healthy member names no failed step', async (today) => {
   await today.migrated()
-  const { said } = await today.ends(3, repair)
+  const { said } = await today.expectExit(3, repair)
   expect(said).toContain('The repair of sim-chain did not begin, and nothing was changed.')
 })

@@ -27,7 +27,7 @@ async function edit(
     path,
     read(today, name, path).replace(from, () => to),
   )
-  await today.does(name, 'systemctl daemon-reload')
+  await today.runOnHost(name, 'systemctl daemon-reload')
 }
 
 async function withFlag(today: Day, name: string, variables: string, words: string): Promise<void> {
@@ -61,7 +61,7 @@ day(
 )
 
 day('the members of a new chain poll', { isBare: true }, async (today) => {
-  await today.ends(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
+  await today.expectExit(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
   expect(addresses(today)).toEqual([polled, polled, polled])
 })
 
@@ -69,17 +69,17 @@ day(
   "each member polls the address of its own variable, and that address's key is not shown",
   async (today) => {
     await withFlag(today, 'node-1', 'URL=wss://da.example/k3y\n', '--evnode.da.address=${URL}')
-    await today.does('node-1', `systemctl restart ${unit}`)
+    await today.runOnHost('node-1', `systemctl restart ${unit}`)
     await today.nextBlock()
     today.host('node-2').files.write('/etc/node.env', 'URL=ws://10.0.0.9:26658\n')
     today.set('nodes.2.da', { address: 'https://me:pw@other.example' })
-    const { said } = await today.ends(0, `migrate RUNBOOK ${toTheEnd} -v`)
+    const { said } = await today.expectExit(0, `migrate RUNBOOK ${toTheEnd} -v`)
     expect(addresses(today)).toEqual([
       'https://poll@da.example/k3y',
       'http://poll@10.0.0.9:26658',
       'https://me:pw@other.example',
     ])
-    expect(`${said} ${(await today.ends(0, 'report --json')).said}`).not.toMatch(/k3y|me:pw/)
+    expect(`${said} ${(await today.expectExit(0, 'report --json')).said}`).not.toMatch(/k3y|me:pw/)
     expect(await subscribing(today)).toEqual([])
   },
 )
@@ -90,11 +90,11 @@ day('a DA node that refuses the user name keeps its address, until the member ha
   expect((await subscribing(today)).slice(0, 1)).toMatchObject(refused)
   await today.migrated()
   expect(await subscribing(today)).toMatchObject(refused)
-  await today.ends(0, restart)
+  await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([plain, plain, plain])
   for (const name of names) today.host(name).files.write('/etc/da-token', 'a-token\n')
   today.set('node.da', { tokenFile: '/etc/da-token' })
-  await today.ends(0, restart)
+  await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([polled, polled, polled])
 })
 
@@ -105,7 +105,7 @@ day('a DA node that begins to refuse the user name: the printed restart takes it
     id: 'da-unreachable',
     cure: expect.stringMatching(/^evha restart /),
   })
-  await today.ends(0, restart)
+  await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([plain, plain, plain])
 })
 
@@ -116,7 +116,7 @@ day('a build that cannot poll keeps its address, and loses the user name', async
   expect(await subscribing(today)).toMatchObject([
     { host: 'node-2', what: expect.stringContaining('v1.1.4') },
   ])
-  await today.ends(0, restart)
+  await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([polled, plain, polled])
 })
 
@@ -144,8 +144,8 @@ day('a silent DA node changes no address', async (today) => {
 
 day('a repaired member of an older cluster polls', async (today) => {
   await oldCluster(today)
-  await today.does('node-3', `systemctl stop ${unit}; rm ${config}`)
-  await today.ends(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+  await today.runOnHost('node-3', `systemctl stop ${unit}; rm ${config}`)
+  await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
   expect(addresses(today)).toEqual([plain, plain, polled])
 })
 
@@ -170,20 +170,20 @@ day('behind a limit of POSTs the members keep their WebSocket, until the limit i
   behindNginx(today)
   expect(await aboutLimit(today)).toMatchObject([keptWebSocket, keptWebSocket, keptWebSocket])
   await today.migrated()
-  await today.ends(0, restart)
-  await today.does('node-3', `systemctl stop ${unit}; rm ${config}`)
-  await today.ends(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+  await today.expectExit(0, restart)
+  await today.runOnHost('node-3', `systemctl stop ${unit}; rm ${config}`)
+  await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
   expect(addresses(today)).toEqual([plain, plain, plain])
   expect(await aboutLimit(today)).toMatchObject([{ ...keptWebSocket, host: 'every node' }])
   today.sim.daPostMax = Infinity
   expect(await aboutLimit(today)).toMatchObject([{ cure: expect.stringMatching(/^evha restart /) }])
-  await today.ends(0, restart)
+  await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([polled, polled, polled])
 })
 
 day('the members of a new chain do not poll behind a limit', { isBare: true }, async (today) => {
   behindNginx(today)
-  await today.ends(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
+  await today.expectExit(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
   expect(addresses(today)).toEqual([plain, plain, plain])
 })
 
@@ -208,7 +208,7 @@ day('without a WebSocket no address changes, and the limit must be raised', asyn
   today.sim.daHasWebSockets = false
   const found = { id: 'da-request-limit', cure: expect.stringContaining('client_max_body_size') }
   expect(await aboutLimit(today)).toMatchObject([found, found, found])
-  await today.ends(0, restart)
+  await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([polled, plain, polled])
 })
 

@@ -65,7 +65,7 @@ export class Day {
   }
 
   /** The same for a command that must end with this exit code. */
-  async ends(code: number, line: string, parts: Parts = {}): Promise<Typed> {
+  async expectExit(code: number, line: string, parts: Parts = {}): Promise<Typed> {
     const typed = await this.type(line, parts)
     expect(typed.code, `evha ${line}\n${typed.stdout.slice(0, 600)}\n${typed.stderr.slice(-1_500)}`).toBe(
       code,
@@ -75,7 +75,7 @@ export class Day {
 
   /** The same with `--json`, for a command that prints the report of a run. */
   async run(code: number, line: string, parts: Parts = {}): Promise<Report & Pick<Typed, 'said'>> {
-    const { stdout, said } = await this.ends(code, `${line} --json`, parts)
+    const { stdout, said } = await this.expectExit(code, `${line} --json`, parts)
     return { ...(JSON.parse(stdout) as Report), said }
   }
 
@@ -163,7 +163,7 @@ export class Day {
   }
 
   /** The same for a command that must succeed. */
-  async does(name: string, script: string): Promise<void> {
+  async runOnHost(name: string, script: string): Promise<void> {
     const { code, stderr } = await this.on(name, script)
     if (code !== 0) throw new Error(`${name}: ${script}: exit ${code}: ${stderr}`)
   }

@@ -25,12 +25,14 @@ const invocations = (today: Day) => today.sim.hosts.map(({ name }) => today.invo
 day(
   'a comment in the unit at the gate, then Ctrl-C in the window: the sequencer is back with that comment',
   async (today) => {
-    await today.ends(4, 'migrate RUNBOOK')
+    await today.expectExit(4, 'migrate RUNBOOK')
     appends(today, unitFile, '# managed\n')
-    expect((await today.ends(4, resume)).said).toContain(`node-1: ${unitFile} has changed: only comments`)
+    expect((await today.expectExit(4, resume)).said).toContain(
+      `node-1: ${unitFile} has changed: only comments`,
+    )
     await today.type(resume, { stopSource: after(() => today.pressCtrlC()) })
     expect(await today.nextBlock()).toBe('node-1 alone')
-    await today.ends(5, 'abort')
+    await today.expectExit(5, 'abort')
     expect(textOn(today, unitFile)).toContain('# managed')
   },
 )
@@ -39,35 +41,35 @@ day(
   'changes at the gate are shown without secrets, reach every member, and outlast a rollback',
   async (today) => {
     withEnvironment(today.sim.source)
-    await today.ends(4, 'migrate RUNBOOK')
+    await today.expectExit(4, 'migrate RUNBOOK')
     setsDa(today, 'max_submit_attempts: 55\n  auth_token: second-secret')
     writes(today, environmentFile, 'TOKEN=second-secret\n')
     const { said, state } = await today.run(4, resume)
     expect(state).toBe('gate.cutover')
     expect(said).toContain('da.max_submit_attempts (absent) -> 55, da.auth_token (absent) -> [redacted]')
     expect(said).toContain(`node-1: ${environmentFile} has changed`)
-    expect(said + (await today.ends(0, 'report --commands')).said).not.toContain('second-secret')
+    expect(said + (await today.expectExit(0, 'report --commands')).said).not.toContain('second-secret')
     expect((await today.run(4, resume)).outcome).toBe('migrated')
     expect(everywhere(today, config).filter((text) => text.includes('attempts: 55'))).toHaveLength(3)
     expect(everywhere(today, environmentFile)).toEqual(Array(3).fill('TOKEN=second-secret\n'))
-    await today.ends(5, rollback)
+    await today.expectExit(5, rollback)
     expect(textOn(today, config)).toContain('attempts: 55')
   },
 )
 
 day("a peer keeps its own edit, but not the sequencer's configuration", async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   setsDa(today, 'max_submit_attempts: 7', 'node-3')
   const ofSequencer = textOn(today, config)
   writes(today, config, ofSequencer, 'node-2')
-  await today.ends(4, resume)
+  await today.expectExit(4, resume)
   await today.resumedToTheEnd()
   expect(textOn(today, config, 'node-3')).toContain('attempts: 7')
   expect(textOn(today, `${config}.evha-edited`, 'node-2')).toBe(ofSequencer)
 })
 
 day('an abort keeps and names the edit of a file that it removes from a peer', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   appends(today, unitFile, '# mine\n', 'node-2')
   expect((await today.run(5, 'abort')).notes?.join()).toContain(`${unitFile}.evha-edited`)
   expect(textOn(today, `${unitFile}.evha-edited`, 'node-2')).toContain('# mine')
@@ -75,13 +77,13 @@ day('an abort keeps and names the edit of a file that it removes from a peer', a
 
 for (const path of [config, passphrase, '/usr/local/bin/testapp'])
   day(`a broken ${path} refuses the cutover, and the printed command undoes that`, async (today) => {
-    await today.ends(4, 'migrate RUNBOOK')
+    await today.expectExit(4, 'migrate RUNBOOK')
     const before = [invocations(today), textOn(today, path, 'node-2')]
     writes(today, path, junk)
     const { failure } = await today.run(3, resume)
     expect(failure?.message).toContain('the single sequencer could not start again')
     expect([invocations(today), textOn(today, path, 'node-2')]).toEqual(before)
-    await today.does('node-1', /on node-1: `(.*?)`/.exec(failure?.hint ?? '')?.[1] ?? 'false')
+    await today.runOnHost('node-1', /on node-1: `(.*?)`/.exec(failure?.hint ?? '')?.[1] ?? 'false')
     await today.resumedToTheEnd()
   })
 
@@ -114,17 +116,17 @@ day('a rollback keeps new settings and names an edited unit, also the second tim
   await today.migrated('at the finish gate')
   setsDa(today, 'max_submit_attempts: 55')
   appends(today, unitFile, '# managed\n')
-  expect((await today.ends(4, 'rollback')).said).toMatch(
+  expect((await today.expectExit(4, 'rollback')).said).toMatch(
     /gets the present da.max_submit_attempts.*ev-node.service was edited/,
   )
-  await today.ends(5, rollback)
+  await today.expectExit(5, rollback)
   expect(textOn(today, config)).toContain('attempts: 55\n')
   expect(textOn(today, `${unitFile}.evha-edited`)).toContain('# managed')
   appends(today, unitFile, '# later\n')
-  await today.does('node-1', 'systemctl daemon-reload')
+  await today.runOnHost('node-1', 'systemctl daemon-reload')
   const files = [textOn(today, config), textOn(today, unitFile)]
   await today.migrated('at the finish gate')
-  await today.ends(5, rollback)
+  await today.expectExit(5, rollback)
   expect([textOn(today, config), textOn(today, unitFile)]).toEqual(files)
 })
 
@@ -137,12 +139,14 @@ for (const [line, copyStep] of [
     await today.migrated('at the finish gate')
     const [before, right] = [invocations(today), textOn(today, passphrase)]
     for (const host of today.sim.hosts) writes(today, passphrase, junk, host.name)
-    expect((await today.ends(3, line)).said).toMatch(
+    expect((await today.expectExit(3, line)).said).toMatch(
       /node-1: .*passphrase\. So the single sequencer could not start/,
     )
     expect(invocations(today)).toEqual(before)
     writes(today, passphrase, right)
-    expect((await today.ends(4, name === 'rollback' ? name : 'resume')).said).toContain('no fallback node-2')
+    expect((await today.expectExit(4, name === 'rollback' ? name : 'resume')).said).toContain(
+      'no fallback node-2',
+    )
     await today.type(`resume ${confirm(name ?? '')}`)
     expect(await today.nextBlock()).toBe('node-1 alone')
   })
@@ -178,16 +182,16 @@ day('three ends with one error end the wait; check names it, and the cure stays'
   })
   writes(today, key, right)
   appends(today, config, '# my cure\n')
-  await today.does('node-1', `systemctl stop ${unit}`)
-  await today.ends(5, 'resume')
+  await today.runOnHost('node-1', `systemctl stop ${unit}`)
+  await today.expectExit(5, 'resume')
   expect(textOn(today, config)).toContain('# my cure')
 })
 
 day('check names the error of a sequencer that ends at each start, and no rate of blocks', async (today) => {
   writes(today, passphrase, junk)
-  await today.does('node-1', `systemctl restart ${unit}`)
+  await today.runOnHost('node-1', `systemctl restart ${unit}`)
   await today.wait(5_000)
-  const { said } = await today.ends(3, 'check RUNBOOK')
+  const { said } = await today.expectExit(3, 'check RUNBOOK')
   expect(said).toContain(`the sequencer makes no block: failed to load ${passphrase}`)
   expect(said).not.toMatch(/node\.rpc|a second now/)
 })
@@ -195,18 +199,18 @@ day('check names the error of a sequencer that ends at each start, and no rate o
 for (const together of ['', ' --together'])
   day(`restart${together} keeps an edit from the time at its gate`, async (today) => {
     await today.migrated()
-    await today.ends(4, `restart RUNBOOK --config log.level=debug${together}`)
+    await today.expectExit(4, `restart RUNBOOK --config log.level=debug${together}`)
     setsDa(today, 'max_submit_attempts: 55', 'node-2')
-    if (together !== '') await today.ends(4, `resume ${confirm('restart')}`)
-    await today.ends(0, `resume ${confirm('restart')}`)
+    if (together !== '') await today.expectExit(4, `resume ${confirm('restart')}`)
+    await today.expectExit(0, `resume ${confirm('restart')}`)
     expect(textOn(today, config, 'node-2')).toMatch(/attempts: 55.*level: debug/s)
   })
 
 day('an abort of a halt keeps the edit of a file that it replaces', async (today) => {
   await today.migrated()
-  await today.ends(4, `restart RUNBOOK --halt --config log.level=debug ${confirm('restart')}`)
+  await today.expectExit(4, `restart RUNBOOK --halt --config log.level=debug ${confirm('restart')}`)
   appends(today, config, '# in the halt\n')
-  expect((await today.ends(5, 'abort')).said).toContain(`${config}.evha-edited`)
+  expect((await today.expectExit(5, 'abort')).said).toContain(`${config}.evha-edited`)
   expect(textOn(today, `${config}.evha-edited`)).toContain('# in the halt')
   expect(await today.nextBlock()).toBe('the cluster')
 })

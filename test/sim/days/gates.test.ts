@@ -13,44 +13,44 @@ day('nothing continues without its approval, and a command at the wrong time is 
     'gate.cutover',
     expect.stringContaining('--confirm cutover does not count here'),
   ])
-  expect((await today.ends(2, 'resume --confirm cutover=other-chain')).said).toContain('other-chain')
-  expect((await today.ends(2, `rollback ${confirm('rollback')}`)).said).toContain('evha abort')
-  expect((await today.ends(2, 'migrate RUNBOOK')).said).toMatch(/is not finished.*evha resume/)
+  expect((await today.expectExit(2, 'resume --confirm cutover=other-chain')).said).toContain('other-chain')
+  expect((await today.expectExit(2, `rollback ${confirm('rollback')}`)).said).toContain('evha abort')
+  expect((await today.expectExit(2, 'migrate RUNBOOK')).said).toMatch(/is not finished.*evha resume/)
   expect(today.invocationOn('node-1')).toBe(sequencer)
 
   const approves = recipe('evha resume --json --confirm cutover=CHAIN_ID --confirm commit=CHAIN_ID')
-  await today.ends(4, approves.join(' ').replaceAll('CHAIN_ID', 'sim-chain'))
-  expect((await today.ends(2, 'abort')).said).toContain('point of no return')
-  expect((await today.ends(0, recipe('evha explain').join(' '))).said).toContain('the cluster produces')
+  await today.expectExit(4, approves.join(' ').replaceAll('CHAIN_ID', 'sim-chain'))
+  expect((await today.expectExit(2, 'abort')).said).toContain('point of no return')
+  expect((await today.expectExit(0, recipe('evha explain').join(' '))).said).toContain('the cluster produces')
   expect((await today.run(4, 'rollback')).state).toBe('gate.rollback')
   expect(await today.nextBlock()).toBe('the cluster')
-  await today.ends(5, `rollback ${confirm('rollback')}`)
-  expect((await today.ends(2, 'rollback')).said).toContain(
+  await today.expectExit(5, `rollback ${confirm('rollback')}`)
+  expect((await today.expectExit(2, 'rollback')).said).toContain(
     'the chain is back on the single sequencer already',
   )
 })
 
 day('a second workstation is refused by the claim on the sequencer', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   today.movesOn()
-  expect((await today.ends(7, 'migrate RUNBOOK')).said).toContain('claimed by the run sim-chain-')
+  expect((await today.expectExit(7, 'migrate RUNBOOK')).said).toContain('claimed by the run sim-chain-')
 })
 
 day('a run is put away only when its hosts are gone, and only by the name of its chain', async (today) => {
   const { run } = await today.run(4, 'migrate RUNBOOK')
-  expect((await today.ends(3, `put-away ${run} --chain sim-chain`)).said).toContain(`evha abort ${run}`)
+  expect((await today.expectExit(3, `put-away ${run} --chain sim-chain`)).said).toContain(`evha abort ${run}`)
   today.cutOff('node-1', 'node-2', 'node-3')
-  await today.ends(4, `put-away ${run}`)
-  await today.ends(2, `put-away ${run} --chain another`)
-  await today.ends(0, `put-away ${run} --chain sim-chain --json`)
-  expect((await today.ends(0, `report ${run}`)).said).toContain('was put away at')
+  await today.expectExit(4, `put-away ${run}`)
+  await today.expectExit(2, `put-away ${run} --chain another`)
+  await today.expectExit(0, `put-away ${run} --chain sim-chain --json`)
+  expect((await today.expectExit(0, `report ${run}`)).said).toContain('was put away at')
 })
 
 day(
   'a disk fills and a port is taken while the cutover gate waits: the chain does not stop',
   async (today) => {
     const [peer, sequencer] = [today.host('node-3'), today.invocationOn('node-1')]
-    await today.ends(4, 'migrate RUNBOOK')
+    await today.expectExit(4, 'migrate RUNBOOK')
     const refusal = async () => (await today.run(1, `resume ${toFinishGate}`)).failure?.message
     peer.freeBytes = 0
     expect(await refusal()).toMatch(/^node-3: only 0 bytes are free/)
@@ -76,7 +76,7 @@ day('without a block of the cluster on DA the finish gate stays shut', async (to
 day('a stall after the commit is in the report', async (today) => {
   await today.migrated('at the finish gate')
   for (const verb of ['stop', 'start']) {
-    for (const { name } of today.sim.hosts) await today.does(name, `systemctl ${verb} ${unit}`)
+    for (const { name } of today.sim.hosts) await today.runOnHost(name, `systemctl ${verb} ${unit}`)
     await today.wait(30_000)
   }
   const { stalls = [] } = await today.resumedToTheEnd()
@@ -84,32 +84,40 @@ day('a stall after the commit is in the report', async (today) => {
 })
 
 day('a runbook for an existing chain begins no new one', async (today) => {
-  expect((await today.ends(2, 'bootstrap RUNBOOK')).said).toMatch(/is for an existing chain.*evha init --new/)
+  expect((await today.expectExit(2, 'bootstrap RUNBOOK')).said).toMatch(
+    /is for an existing chain.*evha init --new/,
+  )
 })
 
 day('the abort of a run that has turned back does not end with evha resume', async (today) => {
   const full = stuck('node-2: its disk is full', 'make room; then `evha resume`')
   const finalSync = before(() => Promise.reject(full))
-  expect((await today.ends(5, `migrate RUNBOOK ${toFinishGate}`, { finalSync })).said).toContain(full.hint)
-  const { said } = await today.ends(5, 'abort')
+  expect((await today.expectExit(5, `migrate RUNBOOK ${toFinishGate}`, { finalSync })).said).toContain(
+    full.hint,
+  )
+  const { said } = await today.expectExit(5, 'abort')
   expect(said).toContain('next: make room')
   expect(said).not.toContain('evha resume')
 })
 
 day('the abort of a run that was killed in its window does not end with evha resume', async (today) => {
   await today.killed('after', 'finalSync', `migrate RUNBOOK ${toFinishGate}`)
-  expect((await today.ends(5, 'abort')).said).not.toContain('evha resume')
+  expect((await today.expectExit(5, 'abort')).said).not.toContain('evha resume')
 })
 
 day(
   'an outdated plan is refused also while a finding blocks, which may be gone a moment later',
   async (today) => {
     const plan = today.runbook.replace('runbook.yaml', 'plan.json')
-    await today.ends(0, `plan RUNBOOK --out ${plan}`)
+    await today.expectExit(0, `plan RUNBOOK --out ${plan}`)
     const { files, spec } = today.host('node-1')
     files.write(spec.binary, `${files.read(spec.binary)} rebuilt`)
-    expect((await today.ends(2, `migrate ${plan}`)).said).toContain('the binary of the node has changed')
+    expect((await today.expectExit(2, `migrate ${plan}`)).said).toContain(
+      'the binary of the node has changed',
+    )
     today.cutOff('node-2')
-    expect((await today.ends(3, `migrate ${plan}`)).said).toContain('cannot compare the hosts with the plan')
+    expect((await today.expectExit(3, `migrate ${plan}`)).said).toContain(
+      'cannot compare the hosts with the plan',
+    )
   },
 )

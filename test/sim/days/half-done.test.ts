@@ -75,7 +75,7 @@ day(`on the way back: ${found}`, async (today) => {
   const before = new Set(paths())
   const names = ['revokePermits', 'stopRaft', 'disarm', 'returnDecision', 'unfence', 'startSource']
   const deaths: string[] = []
-  await today.ends(5, migrate, { ...dyingEverywhere(names, deaths), weighCommit: atStart(fail) })
+  await today.expectExit(5, migrate, { ...dyingEverywhere(names, deaths), weighCommit: atStart(fail) })
   expect([...new Set(deaths)]).toEqual(names)
 
   // tidy removes the run's lease from the hosts, so each death needs a process of its own.

@@ -20,7 +20,7 @@ day(
   'the old sequencer signs nothing when its unit is started beside the cluster',
   { holds: ["the fence of the sequencer's unit"] },
   async (today) => {
-    await today.ends(4, migrate, { startQuorum: startsOldUnit(today) })
+    await today.expectExit(4, migrate, { startQuorum: startsOldUnit(today) })
   },
 )
 
@@ -33,7 +33,7 @@ day(
       startPastUnit(today.sim)
       await today.wait(3_000)
     })
-    await today.ends(4, migrate, { startQuorum: starts })
+    await today.expectExit(4, migrate, { startQuorum: starts })
   },
 )
 
@@ -55,7 +55,7 @@ day(
     await today.makesNoBlock(10_000)
     expect(forks).not.toEqual([])
     expect(today.sim.chain.signedTwice()).toEqual(expect.arrayContaining([...forks]))
-    expect((await today.ends(0, 'report --commands')).said).toMatch(
+    expect((await today.expectExit(0, 'report --commands')).said).toMatch(
       /a height was signed twice.*what was seen.*signatures/,
     )
   },

@@ -17,11 +17,11 @@ for (const [words, restarted] of [
   day(`evha ${words.join(' ')}: restarts ${restarted.join(', ')}, and its dry run nobody`, async (today) => {
     await today.migrated()
     const [line, before] = [`${lineOf(words)} ${confirm(words[0] ?? '')}`, invocations(today)]
-    await today.ends(0, `${line} --dry-run`)
+    await today.expectExit(0, `${line} --dry-run`)
     expect(invocations(today)).toEqual(before)
-    await today.ends(0, line)
+    await today.expectExit(0, line)
     expect(all.filter((name, k) => today.invocationOn(name) !== before[k])).toEqual(restarted)
-    expect((await today.ends(0, lineOf(recipe('evha check RUNBOOK')))).said).toContain('3 of 3')
+    expect((await today.expectExit(0, lineOf(recipe('evha check RUNBOOK')))).said).toContain('3 of 3')
   })
 
 for (const words of [recipe('evha check RUNBOOK --watch'), recipe('evha watch RUNBOOK')])
@@ -29,7 +29,7 @@ for (const words of [recipe('evha check RUNBOOK --watch'), recipe('evha watch RU
     await today.migrated()
     const watching = today.type(lineOf(words))
     await today.wait(20_000)
-    await today.does('node-1', `systemctl stop ${unit}`)
+    await today.runOnHost('node-1', `systemctl stop ${unit}`)
     await today.wait(120_000)
     today.pressCtrlC()
     expect((await watching).said).toContain(`evha repair ${today.runbook} node-1`)
@@ -53,16 +53,16 @@ async function changesNothing(today: Day, dryRun: () => Promise<{ readonly said:
 
 day('a dry run names its commands, and changes no host', { hosts: 5 }, async (today) => {
   today.names(1, 2, 3)
-  await changesNothing(today, () => today.ends(0, 'plan RUNBOOK --commands'))
-  await changesNothing(today, () => today.ends(0, 'migrate RUNBOOK --dry-run'))
+  await changesNothing(today, () => today.expectExit(0, 'plan RUNBOOK --commands'))
+  await changesNothing(today, () => today.expectExit(0, 'migrate RUNBOOK --dry-run'))
   await today.migrated()
-  await changesNothing(today, () => today.ends(0, 'restart RUNBOOK --dry-run'))
-  await changesNothing(today, () => today.ends(0, 'drill RUNBOOK --dry-run'))
-  await changesNothing(today, () => today.ends(0, 'recover RUNBOOK --dry-run'))
+  await changesNothing(today, () => today.expectExit(0, 'restart RUNBOOK --dry-run'))
+  await changesNothing(today, () => today.expectExit(0, 'drill RUNBOOK --dry-run'))
+  await changesNothing(today, () => today.expectExit(0, 'recover RUNBOOK --dry-run'))
   today.names(1, 2, 3, 4, 5)
-  await changesNothing(today, () => today.ends(0, 'replace RUNBOOK --dry-run'))
+  await changesNothing(today, () => today.expectExit(0, 'replace RUNBOOK --dry-run'))
 })
 
 day('so does that of a bootstrap', { isBare: true }, (today) =>
-  changesNothing(today, () => today.ends(0, 'bootstrap RUNBOOK --dry-run')),
+  changesNothing(today, () => today.expectExit(0, 'bootstrap RUNBOOK --dry-run')),
 )

@@ -10,7 +10,7 @@ const recover = (...gates: string[]) => `recover RUNBOOK --lost node-1 ${confirm
 /** evha is killed in the window, and node-1 is out of reach and starts nothing. */
 async function losesSource(today: Day): Promise<void> {
   await today.killed('before', 'warmPeers', migrate)
-  await today.does('node-1', `systemctl stop evha-dead-man-${unit}`)
+  await today.runOnHost('node-1', `systemctl stop evha-dead-man-${unit}`)
   today.cutOff('node-1')
 }
 
@@ -20,7 +20,7 @@ day('in the window: a peer continues from its copy, and only after the gate unse
   const asked = await today.run(4, recover('recover'))
   expect(asked.state).toBe('gate.unseen')
   expect(asked.said).toContain('node-1 may have signed alone')
-  await today.ends(5, 'abort')
+  await today.expectExit(5, 'abort')
   expect((await today.on('node-2', `systemctl start ${unit}`)).code).toBe(1)
   const { said, producing } = await today.run(0, recover('recover', 'unseen'))
   expect(said).toContain('node-1. It may start as a second sequencer and fork the chain. Keep it off')
@@ -30,13 +30,13 @@ day('in the window: a peer continues from its copy, and only after the gate unse
 
 day('a source that comes back during the recovery continues its migration', async (today) => {
   await losesSource(today)
-  await today.ends(4, recover('recover'))
+  await today.expectExit(4, recover('recover'))
   today.reconnect()
   today.sim.reboot(today.host('node-1'))
   expect(await today.nextBlock()).toBe('node-1 alone')
   const { said } = await today.type(`resume ${confirm('recover', 'unseen')}`)
   expect(said).toMatch(/`evha abort[^`]*` ends this recovery; then `evha resume/)
-  await today.ends(5, 'abort')
+  await today.expectExit(5, 'abort')
   await today.resumedToTheEnd()
 })
 
@@ -44,7 +44,7 @@ day('before the first copy only a backup helps, and the printed commands lead on
   const { files } = today.host('node-1')
   const backup = new Set(files.all().keys())
   await today.killed('before', 'copySigner', migrate)
-  await today.does('node-1', `systemctl stop ${unit}`)
+  await today.runOnHost('node-1', `systemctl stop ${unit}`)
   today.cutOff('node-1')
   expect((await today.type(recover('recover', 'unseen'))).said).toMatch(
     /restore one from a backup.*`evha abort/,
@@ -52,15 +52,15 @@ day('before the first copy only a backup helps, and the printed commands lead on
 
   // The backup knows nothing of the run.
   for (const path of [...files.all().keys()]) if (!backup.has(path)) files.remove(path)
-  await today.does('node-1', `systemctl daemon-reload; systemctl start ${unit}`)
+  await today.runOnHost('node-1', `systemctl daemon-reload; systemctl start ${unit}`)
   today.reconnect()
-  await today.ends(5, 'abort')
-  await today.ends(0, `migrate RUNBOOK ${toTheEnd}`)
+  await today.expectExit(5, 'abort')
+  await today.expectExit(0, `migrate RUNBOOK ${toTheEnd}`)
 })
 
 day('when every copy is torn, a peer fetches the chain from DA, and keeps its torn copy', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
-  await today.does('node-1', `systemctl stop ${unit}`)
+  await today.expectExit(4, 'migrate RUNBOOK')
+  await today.runOnHost('node-1', `systemctl stop ${unit}`)
   today.cutOff('node-1')
   for (const { files, spec } of today.sim.hosts.slice(1))
     files.write(`${spec.home}/data/testapp/000001.vlog`, 'torn')
@@ -72,7 +72,7 @@ day('when every copy is torn, a peer fetches the chain from DA, and keeps its to
   // A script that follows the last lines passes both gates.
   const printed = /A script adds (.*?), and the same --lost as before: evha resume/.exec(asked.said)?.[1]
   expect(printed?.replaceAll('CHAIN_ID', 'sim-chain')).toBe(confirm('recover', 'unseen'))
-  await today.ends(0, `resume --lost node-1 ${confirm('recover', 'unseen')}`)
+  await today.expectExit(0, `resume --lost node-1 ${confirm('recover', 'unseen')}`)
   expect(await today.nextBlock()).toBe('node-2 alone')
 })
 
@@ -82,7 +82,7 @@ const withoutOthers = `recover RUNBOOK --lost ${others.join()} ${confirm('recove
 /** node-3 stops, the others make more blocks, and then evha no longer reaches them. */
 async function leavesThirdBehind(today: Day): Promise<void> {
   await today.migrated()
-  await today.does('node-3', `systemctl stop ${unit}`)
+  await today.runOnHost('node-3', `systemctl stop ${unit}`)
   await today.wait(60_000)
   today.cutOff(...others)
 }
@@ -99,26 +99,26 @@ day(
   'an approval counts only with the names of the lost hosts, and the survivor first fetches what DA has',
   async (today) => {
     await leavesThirdBehind(today)
-    for (const name of others) await today.does(name, `systemctl stop ${unit}`)
-    expect((await today.ends(2, 'recover RUNBOOK --lost node1')).said).toContain(
+    for (const name of others) await today.runOnHost(name, `systemctl stop ${unit}`)
+    expect((await today.expectExit(2, 'recover RUNBOOK --lost node1')).said).toContain(
       'the runbook has no node node1',
     )
-    expect((await today.ends(4, `recover RUNBOOK ${confirm('recover')}`)).said).toContain(
+    expect((await today.expectExit(4, `recover RUNBOOK ${confirm('recover')}`)).said).toContain(
       'counts only together with --lost node-1,node-2',
     )
     await today.makesNoBlock(10_000)
-    await today.ends(0, `resume --lost ${others.join()} ${confirm('recover')}`)
+    await today.expectExit(0, `resume --lost ${others.join()} ${confirm('recover')}`)
     expect(await today.nextBlock()).toBe('node-3 alone')
   },
 )
 
 day('a survivor whose Raft log cannot be read continues only after the gate unseen', async (today) => {
   await leavesThirdBehind(today)
-  for (const name of others) await today.does(name, `systemctl stop ${unit}`)
+  for (const name of others) await today.runOnHost(name, `systemctl stop ${unit}`)
   today.host('node-3').files.write(raftLogFile(today.host('node-3')), 'no log')
   const asked = await today.run(4, withoutOthers)
   expect(asked.state).toBe('gate.unseen')
   expect(asked.said).toContain('the Raft logs of node-3 are missing or cannot be read')
-  await today.ends(0, `resume --lost ${others.join()} ${confirm('recover', 'unseen')}`)
+  await today.expectExit(0, `resume --lost ${others.join()} ${confirm('recover', 'unseen')}`)
   expect(await today.nextBlock()).toBe('node-3 alone')
 })

@@ -12,7 +12,7 @@ const followers = (today: Day) =>
 
 /** The node then exits with an error that evha does not know. */
 const tear = (today: Day, node: string) =>
-  today.does(node, `systemctl stop ${unit}; echo torn > ${home}/data/testapp/000001.vlog`)
+  today.runOnHost(node, `systemctl stop ${unit}; echo torn > ${home}/data/testapp/000001.vlog`)
 
 day('an unknown error gets a start, a new Raft directory, and then a new store', async (today) => {
   await today.migrated()
@@ -42,22 +42,22 @@ day('an error that every member has logged replaces no file', async (today) => {
 day('a Raft directory stays until the others alone have committed a block', async (today) => {
   await today.migrated()
   const [sick = '', other = ''] = followers(today)
-  await today.does(sick, `rm ${home}/config/genesis.json`)
-  const loses = after(() => today.does(other, `systemctl stop ${unit}`))
+  await today.runOnHost(sick, `rm ${home}/config/genesis.json`)
+  const loses = after(() => today.runOnHost(other, `systemctl stop ${unit}`))
   const { failure } = await today.run(1, repair(sick), { holdMember: loses })
   expect(failure?.message).toContain('the other members have made no block')
   expect(today.host(sick).files.exists(`${home}/raft/raft-log.db`)).toBe(true)
-  await today.does(other, `systemctl start ${unit}`)
-  await today.ends(0, `resume ${confirm('repair')}`)
+  await today.runOnHost(other, `systemctl start ${unit}`)
+  await today.expectExit(0, `resume ${confirm('repair')}`)
 })
 
 day('a member that votes is not stopped when another has gone since the gate', async (today) => {
   await today.migrated()
   const [sick = '', other = ''] = followers(today)
-  await today.does(sick, `rm ${home}/config/genesis.json`)
+  await today.runOnHost(sick, `rm ${home}/config/genesis.json`)
   const invocation = today.invocationOn(sick)
-  await today.ends(1, repair(sick), {
-    holdMember: atStart(() => today.does(other, `systemctl stop ${unit}`)),
+  await today.expectExit(1, repair(sick), {
+    holdMember: atStart(() => today.runOnHost(other, `systemctl stop ${unit}`)),
   })
   expect(today.invocationOn(sick)).toBe(invocation)
   expect(await today.nextBlock()).toBe('the cluster')
@@ -66,10 +66,10 @@ day('a member that votes is not stopped when another has gone since the gate', a
 day('a leader that could not start again hands over, and gets its file back', async (today) => {
   await today.migrated()
   const leader = today.writer
-  await today.does(leader, `: > ${home}/config/signer.json`)
-  const { said } = await today.ends(4, `repair RUNBOOK ${leader}`)
+  await today.runOnHost(leader, `: > ${home}/config/signer.json`)
+  const { said } = await today.expectExit(4, `repair RUNBOOK ${leader}`)
   expect(said).toMatch(/its queue .* leads, and hands over first/)
-  await today.ends(0, `resume ${confirm('repair')}`)
+  await today.expectExit(0, `resume ${confirm('repair')}`)
   expect(today.writer).not.toBe(leader)
   expect(today.host(leader).files.read(`${home}/config/signer.json`)).toContain('pub_key')
   await today.check(0)
@@ -82,11 +82,11 @@ day("a lost passphrase is copied only with the runbook's leave, and no node is s
     (await today.on(leader, `cat /etc/systemd/system/${unit}`)).stdout,
   )?.[1]
   const [had, invocation] = [today.host(leader).files.read(path ?? ''), today.invocationOn(leader)]
-  await today.does(leader, `: > ${path}`)
+  await today.runOnHost(leader, `: > ${path}`)
   today.set('copy.passphrase', false)
-  expect((await today.ends(3, repair(leader))).said).toContain(`copy ${path} from another member`)
+  expect((await today.expectExit(3, repair(leader))).said).toContain(`copy ${path} from another member`)
   await today.type('abort')
   today.set('copy.passphrase', true)
-  await today.ends(0, repair(leader))
+  await today.expectExit(0, repair(leader))
   expect([today.host(leader).files.read(path ?? ''), today.invocationOn(leader)]).toEqual([had, invocation])
 })

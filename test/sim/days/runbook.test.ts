@@ -13,13 +13,13 @@ for (const command of ['migrate', 'bootstrap'])
     expect((await today.check(3)).blockers).toMatchObject([
       { id: 'address-not-on-host', host: 'node-2', cure: expect.stringContaining('has 10.0.0.2 (eth0)') },
     ])
-    expect((await today.ends(3, `${command} RUNBOOK`)).said).toContain('on none of its interfaces')
+    expect((await today.expectExit(3, `${command} RUNBOOK`)).said).toContain('on none of its interfaces')
   })
 
 day('a host that cannot list its addresses is not said to lack one', async (today) => {
   today.host('node-2').programs.set('ip', () => 127)
   expect((await today.check(3)).blockers).toMatchObject([{ id: 'not-checked', host: 'node-2' }])
-  await today.ends(3, `migrate RUNBOOK ${toTheEnd}`)
+  await today.expectExit(3, `migrate RUNBOOK ${toTheEnd}`)
 })
 
 const migrate = `migrate RUNBOOK ${toFinishGate}`
@@ -28,10 +28,10 @@ const printed = (said: string, verb: string) =>
 
 /** The sequencer makes blocks, and a second `resume` does not stop it either. */
 async function refused(today: Day): Promise<string> {
-  const { said } = await today.ends(3, `resume ${toTheEnd}`)
+  const { said } = await today.expectExit(3, `resume ${toTheEnd}`)
   expect(await today.nextBlock()).toBe('node-1 alone')
   const invocation = today.invocationOn('node-1')
-  await today.ends(3, `resume ${toTheEnd}`)
+  await today.expectExit(3, `resume ${toTheEnd}`)
   expect(today.invocationOn('node-1')).toBe(invocation)
   return said
 }
@@ -47,16 +47,16 @@ day('an address is corrected after a failed attempt: the printed commands migrat
   Object.assign(today.host('node-2'), { spec: { ...spec, address: outside } })
   today.set('nodes.1.address', outside)
   today.set('staging', false)
-  await today.ends(5, `${migrate} --waive-rehearsal Ada`, { warmPeers: before(fail) })
+  await today.expectExit(5, `${migrate} --waive-rehearsal Ada`, { warmPeers: before(fail) })
   programs.delete('ip')
   Object.assign(today.host('node-2'), { spec })
   today.set('nodes.1.address', spec.address)
   const invocation = today.invocationOn('node-1')
   const said = await refused(today)
   expect(said).toContain(`node-2.address (${outside}, now 10.0.0.2)`)
-  await today.ends(5, printed(said, 'abort'))
+  await today.expectExit(5, printed(said, 'abort'))
   expect(today.invocationOn('node-1')).toBe(invocation)
-  await today.ends(0, `${printed(said, 'migrate')} ${toTheEnd}`)
+  await today.expectExit(0, `${printed(said, 'migrate')} ${toTheEnd}`)
 })
 
 for (const [step, waitMs] of [
@@ -72,35 +72,35 @@ for (const [step, waitMs] of [
   })
 
 day('a runbook with an error stops the run at its gate, but no abort', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   today.set('nodes.1.adress', outside)
   expect(await refused(today)).toContain('adress')
-  await today.ends(5, 'abort')
+  await today.expectExit(5, 'abort')
 })
 
 for (const key of ['raft.port', 'unknown'])
   day(`past the commit an edit of ${key} holds up neither the cluster nor a rollback`, async (today) => {
     await today.killed('before', 'startQuorum', migrate)
     today.set(key, 5002)
-    expect((await today.ends(4, 'resume')).said).toContain('this run cannot')
+    expect((await today.expectExit(4, 'resume')).said).toContain('this run cannot')
     expect(await today.nextBlock()).toBe('the cluster')
-    await today.ends(5, `rollback ${confirm('rollback')}`)
+    await today.expectExit(5, `rollback ${confirm('rollback')}`)
   })
 
 day('resume takes a login and a budget once, and continues without the file', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   today.set('nodes.1.ssh', 'ops@10.0.0.2')
   today.set('window.budgetSeconds', 77)
-  expect((await today.ends(4, 'resume')).said).toMatch(
+  expect((await today.expectExit(4, 'resume')).said).toMatch(
     /changes applied from .*ssh.user \(root, now ops\).*now 77/,
   )
-  expect((await today.ends(4, 'resume')).said).not.toContain('changes applied from')
+  expect((await today.expectExit(4, 'resume')).said).not.toContain('changes applied from')
   rmSync(today.runbook)
   await today.resumedToTheEnd()
 })
 
 day('a login that leads to another host is not taken', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   today.set('nodes.1.ssh', 'root@10.0.0.9')
   today.host('node-2').programs.set('ip', ({ io }) => {
     io.out.write('2: eth0 inet 10.0.0.9/24\n')
@@ -113,12 +113,12 @@ day('a workstation without the run is told of adopt by every command', async (to
   await today.killed('before', 'finalSync', migrate)
   today.movesOn()
   for (const verb of ['resume', 'abort', 'rollback'])
-    expect((await today.ends(2, verb)).said).toContain('evha adopt RUNBOOK')
-  const { said } = await today.ends(7, migrate)
+    expect((await today.expectExit(2, verb)).said).toContain('evha adopt RUNBOOK')
+  const { said } = await today.expectExit(7, migrate)
   expect(said).not.toContain('evha resume')
   for (const verb of ['resume', 'rollback', 'abort'])
     expect((await today.type(verb)).said, verb).toContain(`evha adopt ${today.runbook}`)
-  await today.ends(4, `${printed(said, 'adopt')} ${toFinishGate}`)
+  await today.expectExit(4, `${printed(said, 'adopt')} ${toFinishGate}`)
   await today.resumedToTheEnd()
 })
 
@@ -126,19 +126,19 @@ day('adopt brings the chain back with an edited runbook, and begins no attempt',
   await today.killed('before', 'finalSync', migrate)
   today.movesOn()
   today.set('nodes.1.address', outside)
-  await today.ends(3, `adopt RUNBOOK ${toTheEnd}`)
+  await today.expectExit(3, `adopt RUNBOOK ${toTheEnd}`)
   expect(await refused(today)).toContain('node-2.address')
 })
 
 day('an edit stops a restart before its approval, and not in its middle', async (today) => {
   await today.migrated()
-  await today.ends(4, 'restart RUNBOOK')
+  await today.expectExit(4, 'restart RUNBOOK')
   today.set('window.deadManSeconds', 21)
-  const { said } = await today.ends(3, `resume ${confirm('restart')}`)
-  await today.ends(5, printed(said, 'abort'))
+  const { said } = await today.expectExit(3, `resume ${confirm('restart')}`)
+  await today.expectExit(5, printed(said, 'abort'))
   await today.killed('before', 'restartNode', `${printed(said, 'restart')} ${confirm('restart')}`)
   today.set('window.deadManSeconds', 22)
-  expect((await today.ends(0, `resume ${confirm('restart')}`)).said).toContain('this run cannot')
+  expect((await today.expectExit(0, `resume ${confirm('restart')}`)).said).toContain('this run cannot')
 })
 
 day('with both peers off, check prints no round trip that it has not measured', async (today) => {
@@ -151,13 +151,15 @@ day(
   { breaks: /^(height \d+ is signed twice|two write at once)/ },
   async (today) => {
     today.host('node-2').files.copyFrom(today.host('node-1').files)
-    await today.does('node-2', `systemctl daemon-reload; systemctl start ${unit}`)
+    await today.runOnHost('node-2', `systemctl daemon-reload; systemctl start ${unit}`)
     const { blockers } = await today.check(3)
     expect(blockers.filter(({ host }) => host === 'node-2')).toMatchObject([
       { id: 'second-sequencer' },
       { id: 'node-key-shared' },
     ])
-    expect((await today.ends(3, `migrate RUNBOOK ${toTheEnd}`)).said).toContain('it runs as a sequencer too')
+    expect((await today.expectExit(3, `migrate RUNBOOK ${toTheEnd}`)).said).toContain(
+      'it runs as a sequencer too',
+    )
     expect([today.isUp('node-1'), today.isUp('node-2')]).toEqual([true, true])
   },
 )

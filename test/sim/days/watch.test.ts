@@ -8,7 +8,7 @@ import { after, before, fail, type Parts } from './parts.ts'
 const minutes = (count: number) => count * 60_000
 const mayRepair = ` ${confirm('repair')}`
 const followers = (today: Day) => today.sim.hosts.flatMap(({ name }) => (name === today.writer ? [] : name))
-const stop = (today: Day, name: string) => today.does(name, `systemctl stop ${unit}`)
+const stop = (today: Day, name: string) => today.runOnHost(name, `systemctl stop ${unit}`)
 
 /** The watcher's sentences during `night`, a line each. */
 async function watched(
@@ -17,7 +17,7 @@ async function watched(
   night: () => Promise<unknown>,
   parts: Parts = {},
 ): Promise<string> {
-  const watching = today.ends(0, `watch RUNBOOK --json${flags}`, parts)
+  const watching = today.expectExit(0, `watch RUNBOOK --json${flags}`, parts)
   await today.wait(20_000)
   try {
     await night()
@@ -43,7 +43,7 @@ day(
       await stop(today, leader)
       await today.wait(minutes(4))
       expect(today.isUp(leader)).toBe(false)
-      await today.does(leader, `systemctl start ${unit}`)
+      await today.runOnHost(leader, `systemctl start ${unit}`)
       await today.wait(minutes(1))
     })
     expect(said).toMatch(
@@ -129,7 +129,7 @@ day('a watcher repairs nothing beside a run that waits, here or on another works
 day('a watcher leaves a member alone that a newer evha has changed', async (today) => {
   await today.migrated()
   const [out = ''] = followers(today)
-  await today.does(today.writer, 'echo 99.0.0 > /var/lib/evha/release')
+  await today.runOnHost(today.writer, 'echo 99.0.0 > /var/lib/evha/release')
   await stop(today, out)
   const said = await watched(today, mayRepair, () => today.wait(minutes(2)))
   expect(said).toContain(`${out} is not repaired: evha 99.0.0 has changed these hosts`)
@@ -144,12 +144,12 @@ day("a watcher's repair that fails, or is killed, leaves no run in the operator'
   expect(said).toMatch(/the repair of node-\d has failed: the test lets this step fail.* is aborted/s)
   await today.type(`watch RUNBOOK${mayRepair}`, { holdMember: after(() => today.kill()) })
   expect(await watched(today, mayRepair, () => today.wait(10_000))).toContain('is aborted')
-  await today.ends(0, `repair RUNBOOK ${out}${mayRepair}`)
+  await today.expectExit(0, `repair RUNBOOK ${out}${mayRepair}`)
 })
 
 day('after a recovery the watcher does not tell the operator to stop the only sequencer', async (today) => {
   await today.migrated()
-  await today.ends(0, `recover RUNBOOK ${confirm('recover')}`)
+  await today.expectExit(0, `recover RUNBOOK ${confirm('recover')}`)
   const said = await watched(today, mayRepair, () => today.wait(minutes(2)))
   expect(said).toContain('a single sequencer runs')
   expect(said).not.toMatch(/systemctl stop|repairing|is down|does not vote/)
@@ -173,9 +173,11 @@ day('a watcher follows an edit of the runbook, and keeps the last good one', asy
 })
 
 day('a watcher takes no approval but that of repairs on its own chain', async (today) => {
-  expect((await today.ends(2, 'watch RUNBOOK --confirm repair=other')).said).toContain('names another chain')
-  expect((await today.ends(2, `watch RUNBOOK ${confirm('recover')}`)).said).toContain(
+  expect((await today.expectExit(2, 'watch RUNBOOK --confirm repair=other')).said).toContain(
+    'names another chain',
+  )
+  expect((await today.expectExit(2, `watch RUNBOOK ${confirm('recover')}`)).said).toContain(
     'cannot approve the gate recover',
   )
-  expect((await today.ends(2, 'watch RUNBOOK --metrics localhost')).said).toContain('HOST:PORT')
+  expect((await today.expectExit(2, 'watch RUNBOOK --metrics localhost')).said).toContain('HOST:PORT')
 })

@@ -27,7 +27,7 @@ day('an abort at the cutover gate leaves two files on each peer; the chain never
       ),
     )
   const [before, started] = [files(), today.invocationOn('node-1')]
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   expect((await today.run(5, 'abort')).outcome).toBe('aborted')
   const now = files()
   expect([...before].filter(([path, text]) => now.get(path) !== text)).toEqual([])
@@ -41,15 +41,15 @@ day('an abort at the cutover gate leaves two files on each peer; the chain never
 })
 
 day('an abort of a refused run says that nobody produces, when the sequencer is down', async (today) => {
-  await today.does('node-1', `systemctl stop ${unit}`)
-  await today.ends(3, 'migrate RUNBOOK')
-  const { said } = await today.ends(5, 'abort')
+  await today.runOnHost('node-1', `systemctl stop ${unit}`)
+  await today.expectExit(3, 'migrate RUNBOOK')
+  const { said } = await today.expectExit(5, 'abort')
   expect(said).toMatch(/was aborted\. Seen .* UTC: nobody produces\./)
   expect(said).not.toContain('produces as the single sequencer')
 })
 
 day('a migration is aborted without a peer that is lost for good', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   today.cutOff('node-3')
   const { leftBehind } = await today.run(5, 'abort --lost node-3')
   expect(leftBehind.at(-1)).toMatch(/^node-3 was left out.*the chain's key/)
@@ -58,7 +58,7 @@ day('a migration is aborted without a peer that is lost for good', async (today)
 })
 
 day('a rollback from before the source has joined ends the lock of its store', async (today) => {
-  await today.ends(1, migrate, { startRest: atStart(fail) })
+  await today.expectExit(1, migrate, { startRest: atStart(fail) })
   expect(today.host('node-1').isLocked('/var/lib/ev-node/data/testapp')).toBe(true)
   await goesOnAlone(today, rollback)
 })
@@ -69,7 +69,7 @@ day(
   async (today) => {
     await today.migrated('at the finish gate')
     const behind = today.writer === 'node-3' ? 'node-2' : 'node-3'
-    await today.does(behind, `systemctl stop ${unit}`)
+    await today.runOnHost(behind, `systemctl stop ${unit}`)
     for (let blocks = 0; blocks < 3; blocks++) await today.nextBlock()
     const { files } = today.host(behind)
     const store = '/var/lib/ev-node/data/testapp/000001.vlog'
@@ -85,7 +85,7 @@ const error = 'while opening memtables error: while opening fid: 1 error: Create
 /** The next process of the sequencer exits, late enough for its unit to look started, and systemd does not restart it. */
 async function exitsOnce(today: Day): Promise<() => void> {
   const dropIns = `/etc/systemd/system/${unit}.d`
-  await today.does(
+  await today.runOnHost(
     'node-1',
     `mkdir -p ${dropIns}; printf '[Service]\\nRestart=no\\n' > ${dropIns}/own.conf; systemctl daemon-reload`,
   )
@@ -101,7 +101,7 @@ day('an abort in the window starts a sequencer again that exits once', async (to
   // The dead-man switch must not start the sequencer before the abort does.
   today.set('window.deadManSeconds', 60)
   await today.killed('before', 'warmPeers', migrate)
-  const { said } = await today.ends(5, 'abort', { startSource: after(exits) })
+  const { said } = await today.expectExit(5, 'abort', { startSource: after(exits) })
   expect(said).toContain(`node-1: the node exited: ${error}; evha starts ${unit} again`)
   expect(await today.nextBlock()).toBe('node-1 alone')
 })
@@ -150,10 +150,10 @@ day(
   async (today) => {
     await today.migrated('at the finish gate')
     today.sim.daIsSilent = true
-    expect((await today.ends(3, rollback)).said).toContain(higherBlock)
+    expect((await today.expectExit(3, rollback)).said).toContain(higherBlock)
     expect(await today.nextBlock()).toBe('the cluster')
     await goesOnAlone(today, `${rollback} ${confirm('unseen')}`)
-    expect((await today.ends(0, 'report --commands')).said).toContain(higherBlock)
+    expect((await today.expectExit(0, 'report --commands')).said).toContain(higherBlock)
   },
 )
 
@@ -191,15 +191,15 @@ day(
       stopSource: after(() => today.closesTerminal()),
     })
     expect([pace, await today.nextBlock()]).toEqual([undefined, 'the cluster'])
-    expect((await today.ends(4, 'resume')).stdout).toMatch(/blocks +[\d.]+ a second before, [\d.]+ now/)
-    expect((await today.ends(4, 'rollback')).said).toMatch(/the chain is down for about [\d.]+ s/)
+    expect((await today.expectExit(4, 'resume')).stdout).toMatch(/blocks +[\d.]+ a second before, [\d.]+ now/)
+    expect((await today.expectExit(4, 'rollback')).said).toMatch(/the chain is down for about [\d.]+ s/)
   },
 )
 
 day('after a rollback the next gates predict by what these hosts have shown', async (today) => {
   const { pace } = await today.migrated('at the finish gate')
-  await today.ends(5, `rollback ${confirm('rollback')}`)
-  const { said } = await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(5, `rollback ${confirm('rollback')}`)
+  const { said } = await today.expectExit(4, 'migrate RUNBOOK')
   expect(said).toContain(
     `predicted ${rateInWords(pace?.afterMs ?? 0)} as a cluster (measured in an earlier run)`,
   )

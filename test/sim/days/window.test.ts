@@ -81,10 +81,10 @@ day(
     expect(failure?.hint).toContain('evha resume --budget SECONDS')
     const { files, spec } = today.host('node-2')
     const copy = files.at(`${spec.home}/data`) ?? expect.fail('the copy is gone')
-    await today.ends(4, 'resume --budget 99')
+    await today.expectExit(4, 'resume --budget 99')
     expect(files.at(`${spec.home}/data`), 'the copy is kept').toBe(copy)
     // The journal keeps it for the next process.
-    expect((await today.ends(4, 'resume')).said).toMatch(/budget.* 99(\.0)? s/)
+    expect((await today.expectExit(4, 'resume')).said).toMatch(/budget.* 99(\.0)? s/)
   },
 )
 
@@ -108,9 +108,9 @@ day('the node that makes the quorum does not start: node-1 joins in its place', 
   const spoils = before(() => today.on('node-3', `mv ${passphrase} /root/passphrase`))
   const { failure } = await today.run(1, migrate, { startQuorum: spoils, startRest: before(fail) })
   expect(failure?.message).toBe(byTheTest)
-  await today.ends(2, 'abort')
+  await today.expectExit(2, 'abort')
   expect(await today.nextBlock(15_000)).toBe('the cluster')
-  await today.does('node-3', `mv /root/passphrase ${passphrase}; systemctl reset-failed ${unit}`)
+  await today.runOnHost('node-3', `mv /root/passphrase ${passphrase}; systemctl reset-failed ${unit}`)
   await today.resumedToTheEnd()
 })
 
@@ -134,7 +134,7 @@ day(
   { hosts: 5 },
   async (today) => {
     const loses = async () => {
-      for (const name of ['node-4', 'node-5']) await today.does(name, `systemctl stop ${unit}`)
+      for (const name of ['node-4', 'node-5']) await today.runOnHost(name, `systemctl stop ${unit}`)
       today.cutOff('node-4', 'node-5')
     }
     expect((await today.run(1, migrate, { startRest: before(loses) })).failure).toMatchObject({
@@ -180,7 +180,7 @@ day('a hand starts the old unit after each step of the window, and is refused', 
     after(async () => {
       codes[name] = (await today.on('node-1', `systemctl start ${unit}`)).code
     })
-  await today.ends(4, migrate, Object.fromEntries(names.map((name) => [name, byHand(name)])))
+  await today.expectExit(4, migrate, Object.fromEntries(names.map((name) => [name, byHand(name)])))
   expect(codes).toEqual(Object.fromEntries(names.map((name) => [name, 1])))
 })
 
@@ -199,7 +199,7 @@ day(
       isGoing = false
       await today.wait(2_000)
     }
-    await today.ends(4, migrate, { stopSource: after(() => void starter()), startRest: atStart(stops) })
+    await today.expectExit(4, migrate, { stopSource: after(() => void starter()), startRest: atStart(stops) })
     expect(starts).toBeGreaterThan(5)
   },
 )
@@ -209,18 +209,19 @@ day(
   { holds: ['the key that is set aside'] },
   async (today) => {
     const cron = async () => {
-      await today.does('node-1', `systemctl stop ${unit}`)
+      await today.runOnHost('node-1', `systemctl stop ${unit}`)
       startPastUnit(today.sim)
       await today.wait(1_500)
     }
-    await today.ends(4, migrate, { stopSource: before(cron) })
+    await today.expectExit(4, migrate, { stopSource: before(cron) })
     expect(today.host('node-1').allLogs().join()).toContain('key file not found')
     expect(await today.nextBlock()).toBe('the cluster')
   },
 )
 
 for (const [fate, befall] of Object.entries({
-  'that a person stops right after its start': (today: Day) => today.does('node-3', `systemctl stop ${unit}`),
+  'that a person stops right after its start': (today: Day) =>
+    today.runOnHost('node-3', `systemctl stop ${unit}`),
   'that hangs': async (today: Day) => {
     today.node('node-3').stopping = true
   },
@@ -240,7 +241,9 @@ for (const [fate, befall] of Object.entries({
 day(
   'a late joiner that exits at every start gets a Raft directory that was made apart: all vote',
   async (today) => {
-    const spoils = after(() => today.does('node-1', `rm ${today.host('node-1').spec.raftDir}/raft-log.db`))
+    const spoils = after(() =>
+      today.runOnHost('node-1', `rm ${today.host('node-1').spec.raftDir}/raft-log.db`),
+    )
     const { nodesVoting, said } = await today.run(0, `migrate RUNBOOK ${toTheEnd}`, { startQuorum: spoils })
     expect(nodesVoting).toBe(3)
     expect(said).toContain('evha makes a new Raft directory and starts it (1 of 2)')
@@ -250,7 +253,7 @@ day(
 day(
   'the cutover gate has waited for an hour: the copy is updated before the gate is shown again',
   async (today) => {
-    await today.ends(4, 'migrate RUNBOOK')
+    await today.expectExit(4, 'migrate RUNBOOK')
     const { files, spec } = today.host('node-2')
     const copied = () => files.read(`${spec.home}/data/testapp/000001.vlog`)
     const first = copied()

@@ -60,7 +60,7 @@ day(
   'a dead-man that acts after the commit makes node-1 a member, while evha is at work',
   { holds: ["the compare-and-set of the source's dead-man"] },
   async (today) => {
-    await today.ends(1, migrate, { startRest: before(() => today.wait(backMs).then(fail)) })
+    await today.expectExit(1, migrate, { startRest: before(() => today.wait(backMs).then(fail)) })
     expect(today.node('node-1').isSingle).toBe(false)
     expect(today.host('node-1').systemd.service(deadMan)?.isUp).toBe(false)
     await today.resumedToTheEnd()
@@ -69,9 +69,9 @@ day(
 
 day('the dead-man was stopped by hand: the chain is down until an abort', async (today) => {
   await today.killed('before', 'finalSync', migrate)
-  await today.does('node-1', `systemctl stop ${deadMan}`)
+  await today.runOnHost('node-1', `systemctl stop ${deadMan}`)
   await today.makesNoBlock(60_000)
-  await today.ends(5, 'abort')
+  await today.expectExit(5, 'abort')
   expect(await today.nextBlock()).toBe('node-1 alone')
 })
 
@@ -107,7 +107,8 @@ for (const laterMs of [0, 100, 200, 300, 400, 500, 3_000])
 day(
   'killed in the window: explain sees no producer, then node-1 again, and its commands work',
   async (today) => {
-    const explained = async () => JSON.parse((await today.ends(0, 'explain --json')).stdout) as Explanation
+    const explained = async () =>
+      JSON.parse((await today.expectExit(0, 'explain --json')).stdout) as Explanation
     await today.killed('after', 'warmPeers', migrate)
     const down = await explained()
     expect(down).toMatchObject({ state: 'window.warm', producing: { by: 'nobody' } })
@@ -116,10 +117,11 @@ day(
     expect(back).toMatchObject({ state: 'window.warm', producing: { by: 'single', node: 'node-1' } })
     expect(back.says).toContain('the hosts have gone back')
     expect(back.choices.map(({ command }) => command.split(' ')[1])).toEqual(['resume', 'abort'])
-    for (const { command } of back.choices) await today.ends(command.includes('resume') ? 4 : 5, command)
-    await today.ends(0, 'explain --state gate.commit')
+    for (const { command } of back.choices)
+      await today.expectExit(command.includes('resume') ? 4 : 5, command)
+    await today.expectExit(0, 'explain --state gate.commit')
     await today.migrated()
-    expect((await today.ends(0, 'explain')).said).toMatch(/running now the cluster produces, block \d+/)
+    expect((await today.expectExit(0, 'explain')).said).toMatch(/running now the cluster produces, block \d+/)
   },
 )
 
@@ -166,12 +168,12 @@ const answerLost =
 day(
   'a peer is cut off when its dead-man ends: the run returns, reports the member, and stops it later',
   async (today) => {
-    await today.ends(5, migrate, { decide: answerLost(today) })
+    await today.expectExit(5, migrate, { decide: answerLost(today) })
     expect(await today.nextBlock()).toBe('node-1 alone')
     expect(today.isUp('node-2')).toBe(true)
-    expect((await today.ends(0, 'report --commands')).said).toContain('node-2: not reached. A node')
+    expect((await today.expectExit(0, 'report --commands')).said).toContain('node-2: not reached. A node')
     today.reconnect()
-    await today.ends(5, 'abort')
+    await today.expectExit(5, 'abort')
     expect(today.isUp('node-2')).toBe(false)
   },
 )
@@ -183,7 +185,7 @@ function awayForAWhile(today: Day): Parts {
     revokePermits: before(async () => {
       today.cutOff('node-2')
       // The dead-man switches would act before evha has given up on the host.
-      for (const name of ['node-1', 'node-2']) await today.does(name, `systemctl stop ${deadMan}`)
+      for (const name of ['node-1', 'node-2']) await today.runOnHost(name, `systemctl stop ${deadMan}`)
     }),
     stopRaft: atEnd(() => today.reconnect()),
   }
@@ -193,7 +195,7 @@ day(
   'a peer that answers again before its dead-man is ended has its member stopped first',
   { holds: ['the stop of a member before its dead-man ends'] },
   async (today) => {
-    await today.ends(5, migrate, awayForAWhile(today))
+    await today.expectExit(5, migrate, awayForAWhile(today))
     expect(await today.nextBlock()).toBe('node-1 alone')
     expect(today.isUp('node-2')).toBe(false)
   },
@@ -220,9 +222,9 @@ day(
     const laptop = today.movesOn()
     const lock = JSON.parse((await today.type('lock RUNBOOK --json')).stdout) as LockReport
     expect(lock).toMatchObject({ state: 'held', epoch: 1, unfinished: 'decide', here: null })
-    await today.ends(2, 'lock release RUNBOOK --holder somebody@else')
-    expect((await today.ends(4, 'lock release RUNBOOK')).said).toContain(`--holder ${lock.by}`)
-    const released = await today.ends(0, `lock release RUNBOOK --holder ${lock.by} --json`)
+    await today.expectExit(2, 'lock release RUNBOOK --holder somebody@else')
+    expect((await today.expectExit(4, 'lock release RUNBOOK')).said).toContain(`--holder ${lock.by}`)
+    const released = await today.expectExit(0, `lock release RUNBOOK --holder ${lock.by} --json`)
     expect(JSON.parse(released.stdout)).toMatchObject({ state: 'released' })
 
     const adopted = await today.run(0, `adopt RUNBOOK ${toTheEnd}`)
@@ -231,7 +233,7 @@ day(
     expect(adopted.said).toContain('the last process ended during decide, which cannot be undone')
 
     today.at = laptop
-    expect((await today.ends(0, 'resume')).said).toContain('this run is finished already')
+    expect((await today.expectExit(0, 'resume')).said).toContain('this run is finished already')
     expect([...laptop.disk.files.keys()].filter((path) => path.endsWith('.superseded'))).toHaveLength(1)
   },
 )
@@ -263,14 +265,14 @@ for (const [when, step, away] of [
   )
 
 day('lock offers a way to continue a run only while that run is open', async (today) => {
-  await today.ends(4, 'migrate RUNBOOK')
+  await today.expectExit(4, 'migrate RUNBOOK')
   const first = today.movesOn()
   const desk = today.at
-  expect((await today.ends(0, 'lock RUNBOOK')).said).toContain('evha adopt')
+  expect((await today.expectExit(0, 'lock RUNBOOK')).said).toContain('evha adopt')
   today.at = first
-  await today.ends(5, 'abort')
+  await today.expectExit(5, 'abort')
   for (const at of [first, desk]) {
     today.at = at
-    expect((await today.ends(0, 'lock RUNBOOK')).said).not.toMatch(/evha (adopt|resume)/)
+    expect((await today.expectExit(0, 'lock RUNBOOK')).said).not.toMatch(/evha (adopt|resume)/)
   }
 })
