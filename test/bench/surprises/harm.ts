@@ -73,6 +73,8 @@ const [everyMs, answerMs, samplesKept] = [2_000, 5_000, 100]
 
 /** Samples the cluster until it is stopped. Each sample sends one request of a user through the proxy. */
 export class Outcomes {
+  /** Every harm that has held at some time. */
+  readonly seen = new Set<string>()
   readonly #hosts: Hosts
   readonly #blockMs: number
   readonly #samples: Sample[] = []
@@ -131,6 +133,7 @@ export class Outcomes {
       ])
       this.#samples.push({ atMs, heads, included, leader: roles.indexOf(true), isServed })
       this.#samples.splice(0, this.#samples.length - samplesKept)
+      for (const harm of this.harms) this.seen.add(harm)
     }
   }
 

@@ -42,7 +42,6 @@ const [fileShowsMs, checkEveryMs, patienceMs, wellWithinMs, commandsMax] = [
 ]
 
 class Trial {
-  readonly harms = new Set<string>()
   readonly findings = new Set<string>()
   readonly calledHealthy = new Set<string>()
   readonly typed: string[] = []
@@ -59,7 +58,6 @@ class Trial {
     const before = this.#outcomes.harms
     const { code, stdout } = await logged(this.#hosts, ['check', this.#hosts.runbook, '--json'])
     const harms = this.#outcomes.harms.filter((harm) => before.includes(harm))
-    for (const harm of harms) this.harms.add(harm)
     if (code === 0) {
       for (const harm of harms) this.calledHealthy.add(harm)
       return null
@@ -132,7 +130,7 @@ export async function surprise(
       number,
       fault: fault.what,
       seconds: Math.round((Date.now() - beganMs) / 1_000),
-      harms: [...trial.harms],
+      harms: [...outcomes.seen],
       pace,
       findings: [...trial.findings],
       typed: trial.typed,
