@@ -22,13 +22,13 @@ const transactionBytes = 40_000
 const buildingBlockMs = 25
 const buildingTimeoutMs = 240_000
 
-/** Five hosts and DA, up for the whole benchmark; each attempt begins with a new chain. */
-export async function withArena(work: (hosts: Hosts) => Promise<void>): Promise<void> {
+/** The members' hosts and DA, up for the whole benchmark; each attempt begins with a new chain. */
+export async function withArena(work: (hosts: Hosts) => Promise<void>, members: 3 | 5 = 5): Promise<void> {
   const stateDir = mkdtempSync(join(tmpdir(), 'evha-bench-'))
   try {
-    const up = await run(script, ['up', '5']).ended
+    const up = await run(script, ['up', String(members)]).ended
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
-    const hosts = hostsOf(5, stateDir, { onMs: 900_000, evhaMs: 3_600_000 })
+    const hosts = hostsOf(members, stateDir, { onMs: 900_000, evhaMs: 3_600_000 })
     await Promise.all([layDa(hosts), ...hosts.names.map((host) => layHost(hosts, host))])
     await letFirstIn(hosts)
     writeFileSync(hosts.runbook, runbookOf(hosts))

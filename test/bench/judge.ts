@@ -6,7 +6,6 @@ import { meaningOf } from '../../src/evnode/log/logs.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { type Chain, chainOf } from '../site/blocks.ts'
 
-const quorum = 3
 /** A node takes part when it has this many blocks after the gap within this time. */
 const blocksAfter = 5
 const patienceMs = 20_000
@@ -33,7 +32,7 @@ export interface Verdict {
   readonly stopMs: number | null
   readonly warmMs?: number | null
   readonly firstBlockMs: number | null
-  /** If not all five vote: the state of each node's unit, and the last error that it logged. */
+  /** If not all members vote: the state of each node's unit, and the last error that it logged. */
   readonly states?: readonly string[]
 }
 
@@ -165,6 +164,7 @@ type Parts = Pick<Verdict, 'ownMs' | 'beforeStopMs' | 'stopMs' | 'warmMs' | 'fir
  * Raft if that was waited for, and the time from the q-th start to the first block.
  */
 function partsOf(seen: readonly Seen[], gap: Gap | undefined): Parts {
+  const quorum = Math.floor(seen.length / 2) + 1
   const { stopMs, exitMs } = seen[0] ?? {}
   const starts = seen
     .filter(({ startMs }) => startMs !== undefined)

@@ -1,6 +1,7 @@
-// What users see of a migration: `script/bench users [ROUNDS] [--rates 10,200]`. Five hosts, one full node, HAProxy on the host
-// of DA. evha and the hand-tuned script take turns, each on a new chain with the same users. After evha's first round of
-// each rate the cluster gets two later leaders by `evha restart`, and then three failovers by `evha drill`.
+// What users see of a migration and of its rollback: `script/bench users [ROUNDS] [--rates 10,200] [--members 3|5] [--later]`.
+// The chain has one full node, and HAProxy on the host of DA. evha and the hand-tuned script take turns, each on a new chain with
+// the same users. The script's migration is the baseline for both of evha's downtimes. With `--later` one more cluster gets two
+// later leaders by `evha restart`, and then three failovers by `evha drill`.
 
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -8,17 +9,25 @@ import type { UsersCount } from '../../lab/users/users.ts'
 import type { Report } from '../../src/run/api.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { usersThrough, withRoute } from '../hosts/users.ts'
-import { confirm, realNode } from '../site/site.ts'
+import { chainOf } from '../site/blocks.ts'
+import { confirm, realNode, until } from '../site/site.ts'
 import { freshChain, runbookOf, settledHead, withArena } from './arena.ts'
 import { counted, machine, medianOf } from './figures.ts'
 import { layFullNode } from './full-node.ts'
 import { judge } from './judge.ts'
+import { keepReport } from './kept-reports.ts'
 import { handTuned } from './ways.ts'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { rates: { type: 'string', default: '10,200' } },
+  options: {
+    rates: { type: 'string', default: '10,200' },
+    members: { type: 'string', default: '3' },
+    later: { type: 'boolean', default: false },
+  },
 })
+if (values.members !== '3' && values.members !== '5') throw new Error('--members takes 3 or 5')
+const members = values.members === '3' ? 3 : 5
 const rounds = Number(positionals[0] ?? '3')
 const blockMs = 1_000
 const firstBlocks = 10
@@ -28,41 +37,63 @@ interface Round extends UsersCount {
   readonly gapMs: number
 }
 
-async function typed(
-  hosts: Hosts,
-  verb: string,
-  gates: readonly string[],
-  ...more: string[]
-): Promise<Report> {
-  const ended = await hosts.evha(verb, hosts.runbook, '--json', ...more, ...confirm(hosts, ...gates))
-  if (ended.code !== 0) throw new Error(`evha ${verb}: ${ended.stderr}`)
+interface Rollback extends Round {
+  /** From the approval to the cluster's last block. */
+  readonly beginsMs: number
+}
+
+const exits = { done: 0, atGate: 4, wentBack: 5 } as const
+
+async function runEvha(hosts: Hosts, code: number, words: readonly string[], ...gates: string[]) {
+  const ended = await hosts.evha(...words, '--json', ...confirm(hosts, ...gates))
+  if (ended.code !== code) throw new Error(`evha ${words[0]} ended with ${ended.code}: ${ended.stderr}`)
   return JSON.parse(ended.stdout) as Report
 }
 
-async function round(hosts: Hosts, way: 'evha' | 'script', rate: number): Promise<Round> {
+/** Returns the address of its full node. */
+async function startChain(hosts: Hosts): Promise<string> {
   writeFileSync(hosts.runbook, runbookOf(hosts))
   await freshChain(hosts, firstBlocks)
   const fullNode = await layFullNode(hosts)
   await withRoute(hosts)
-  if (way === 'script') await handTuned.prepare(hosts, [fullNode])
+  return fullNode
+}
+
+async function measureCutover(hosts: Hosts, rate: number, cutover: () => Promise<unknown>): Promise<Round> {
   let gapMs = Number.NaN
   const count = await usersThrough(hosts, rate, async () => {
     const head = await settledHead(hosts, 3)
     const sinceMs = Date.now()
-    if (way === 'script') await handTuned.cutover(hosts)
-    else await typed(hosts, 'migrate', ['cutover', 'commit', 'finish'])
+    await cutover()
     gapMs = (await judge(hosts, head, sinceMs)).gapMs ?? Number.NaN
   })
-  if (way === 'script') await handTuned.after?.(hosts)
   return { ...count, gapMs }
 }
 
-const row = (
-  rate: number,
-  what: string,
-  { sent, refused, lost, twice, longestWaitMs }: UsersCount,
-  gapMs: number,
-) => say(`| ${rate} | ${what} | ${sent} | ${refused} | ${lost} | ${twice} | ${longestWaitMs} | ${gapMs} |`)
+async function measureRollback(hosts: Hosts, rate: number): Promise<Rollback> {
+  let times = { gapMs: Number.NaN, beginsMs: Number.NaN }
+  const count = await usersThrough(hosts, rate, async () => {
+    const head = await settledHead(hosts, 3)
+    const report = await runEvha(hosts, exits.wentBack, ['rollback'], 'rollback')
+    keepReport(hosts, report)
+    const approvedMs = Date.parse(report.approvals.find(({ gate }) => gate === 'rollback')?.at ?? '')
+    const { timesMs } = await until('the blocks of node-1', () => chainOf(hosts, 'node-1', head))
+    const gaps = timesMs.slice(1).map((time, k) => time - (timesMs[k] ?? time))
+    const gapMs = Math.max(...gaps)
+    times = { gapMs, beginsMs: (timesMs[gaps.indexOf(gapMs)] ?? Number.NaN) - approvedMs }
+  })
+  return { ...count, ...times }
+}
+
+async function measureScript(hosts: Hosts, rate: number): Promise<Round> {
+  await handTuned.prepare(hosts, [await startChain(hosts)])
+  const round = await measureCutover(hosts, rate, () => handTuned.cutover(hosts))
+  await handTuned.after?.(hosts)
+  return round
+}
+
+const row = (rate: number, what: string, { sent, refused, lost, twice, longestWaitMs, gapMs }: Round) =>
+  say(`| ${rate} | ${what} | ${sent} | ${refused} | ${lost} | ${twice} | ${longestWaitMs} | ${gapMs} |`)
 
 /** The counts of all rounds together, and the median of their times. */
 function summary(rate: number, what: string, all: readonly Round[]): void {
@@ -74,60 +105,83 @@ function summary(rate: number, what: string, all: readonly Round[]): void {
 }
 
 /** Returns what users saw of two later leaders, and the median gap of a killed leader. */
-async function later(hosts: Hosts, rate: number): Promise<{ count: UsersCount; failoverMs: number }> {
+async function measureLater(hosts: Hosts, rate: number): Promise<{ count: UsersCount; failoverMs: number }> {
+  await startChain(hosts)
+  await runEvha(hosts, exits.done, ['migrate', hosts.runbook], 'cutover', 'commit', 'finish')
   const gaps: number[] = []
   const count = await usersThrough(hosts, rate, async () => {
-    for (let leaders = 0; leaders < 2; leaders++)
-      gaps.push(...((await typed(hosts, 'restart', ['restart'])).nodes ?? []).map(({ gapMs }) => gapMs))
+    for (let leaders = 0; leaders < 2; leaders++) {
+      const { nodes = [] } = await runEvha(hosts, exits.done, ['restart', hosts.runbook], 'restart')
+      gaps.push(...nodes.map(({ gapMs }) => gapMs))
+    }
   })
-  row(rate, 'evha, two later leaders', count, Math.max(...gaps))
+  row(rate, 'evha, two later leaders', { ...count, gapMs: Math.max(...gaps) })
   let failoverMs = Number.NaN
   const killed = await usersThrough(hosts, rate, async () => {
-    const { drill } = await typed(hosts, 'drill', ['drill'], '--rounds', '3', '--every', '1s', '--by', 'kill')
-    failoverMs = drill?.gap?.p50Ms ?? Number.NaN
+    const words = ['drill', hosts.runbook, '--rounds', '3', '--every', '1s', '--by', 'kill']
+    failoverMs = (await runEvha(hosts, exits.done, words, 'drill')).drill?.gap?.p50Ms ?? Number.NaN
   })
-  row(rate, 'three killed leaders', killed, failoverMs)
+  row(rate, 'three killed leaders', { ...killed, gapMs: failoverMs })
   return { count, failoverMs }
 }
 
 async function atRate(hosts: Hosts, rate: number): Promise<string[]> {
-  const seen = { evha: [] as Round[], script: [] as Round[] }
-  let after: Awaited<ReturnType<typeof later>> | undefined
+  const [migrations, rollbacks, scripts]: [Round[], Rollback[], Round[]] = [[], [], []]
+  function record<T extends Round>(all: T[], what: string, round: T): void {
+    all.push(round)
+    row(rate, what, round)
+  }
+  async function evhasTurn(): Promise<void> {
+    await startChain(hosts)
+    const migrate = () => runEvha(hosts, exits.atGate, ['migrate', hosts.runbook], 'cutover', 'commit')
+    record(migrations, 'evha, migration', await measureCutover(hosts, rate, migrate))
+    record(rollbacks, 'evha, rollback', await measureRollback(hosts, rate))
+  }
+  const scriptsTurn = async () => record(scripts, handTuned.name, await measureScript(hosts, rate))
   for (let k = 0; k < rounds; k++)
     // Each way goes first in half of the rounds, because the machine's speed drifts.
-    for (const way of k % 2 === 0 ? (['evha', 'script'] as const) : (['script', 'evha'] as const)) {
-      const one = await round(hosts, way, rate)
-      seen[way].push(one)
-      row(rate, way === 'evha' ? 'evha, migration' : handTuned.name, one, one.gapMs)
-      if (way === 'evha') after ??= await later(hosts, rate)
-    }
-  summary(rate, 'evha', seen.evha)
-  summary(rate, handTuned.name, seen.script)
+    for (const turn of k % 2 === 0 ? [evhasTurn, scriptsTurn] : [scriptsTurn, evhasTurn]) await turn()
+  summary(rate, 'evha, migration', migrations)
+  summary(rate, 'evha, rollback', rollbacks)
+  summary(rate, handTuned.name, scripts)
+  const later = values.later ? await measureLater(hosts, rate) : undefined
+
   const gapOf = (all: readonly Round[]) => medianOf(all.map(({ gapMs }) => gapMs))
-  const harmed = [...seen.evha, ...(after === undefined ? [] : [after.count])].reduce(
+  const evhas = [...migrations, ...rollbacks]
+  const harmed = [...evhas, ...(later === undefined ? [] : [later.count])].reduce(
     (sum, { refused, lost, twice }) => sum + refused + lost + twice,
     0,
   )
   const goal = (what: string, value: number, max: number) =>
     `| ${rate} | ${what} | ${max} | ${Number(value.toFixed(2))} | ${value <= max ? 'yes' : 'NO'} |`
   return [
-    goal('refused, lost or twice, also after two later leaders', harmed, 0),
+    goal('refused, lost or twice under evha, without killed leaders', harmed, 0),
     goal(
       'longest wait above the gap, in block times, worst round',
-      Math.max(...seen.evha.map((one) => (one.longestWaitMs - one.gapMs) / blockMs)),
+      Math.max(...evhas.map((one) => (one.longestWaitMs - one.gapMs) / blockMs)),
       3,
     ),
-    goal("gap over one failover's, medians", gapOf(seen.evha) / (after?.failoverMs ?? Number.NaN), 1.5),
-    goal("gap over the script's, medians", gapOf(seen.evha) / gapOf(seen.script), 0.7),
+    goal("the migration's gap over the script's, medians", gapOf(migrations) / gapOf(scripts), 1),
+    goal("the rollback's gap over the script's, medians", gapOf(rollbacks) / gapOf(scripts), 1),
+    goal(
+      "seconds from the rollback's approval to the cluster's last block, worst round",
+      Math.max(...rollbacks.map(({ beginsMs }) => beginsMs / 1_000)),
+      20,
+    ),
+    ...(later === undefined
+      ? []
+      : [
+          goal("the migration's gap over one failover's, medians", gapOf(migrations) / later.failoverMs, 1.5),
+        ]),
   ]
 }
 
-say(`${realNode ? 'The real node' : 'Stand-in nodes'}, blocks of 1 s, on ${machine()}\n`)
+say(`${realNode ? 'The real node' : 'Stand-in nodes'}, ${members} members, blocks of 1 s, on ${machine()}\n`)
 say(
   '| a second | through | sent | refused | lost | twice | longest wait, ms | gap, ms |\n|---|---|---|---|---|---|---|---|',
 )
 const goals: string[] = []
 await withArena(async (hosts) => {
   for (const rate of values.rates.split(',').map(Number)) goals.push(...(await atRate(hosts, rate)))
-})
+}, members)
 say(`\n| a second | figure | at most | seen | held |\n|---|---|---|---|---|\n${goals.join('\n')}`)

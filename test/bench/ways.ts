@@ -1,4 +1,4 @@
-// Four ways from one sequencer to five nodes. Each prepares as much as it can before the window, then cuts over.
+// Four ways from one sequencer to a cluster. Each prepares as much as it can before the window, then cuts over.
 
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,7 +1,7 @@
 #!/bin/sh
 # What somebody who knows the node well would write for the shortest window: connections opened before; Raft directories
 # bootstrapped before, each node in a network of its own; tar that skips holes, to all peers at once; q-1 peers up and
-# waiting; then the third; the rest once the cluster makes blocks. It proves nothing and fences nothing: an error in the
+# waiting; then the next; the rest once the cluster makes blocks. It proves nothing and fences nothing: an error in the
 # window is the operator's to undo.
 #
 #   hand-tuned.sh prepare     before the window, while the chain runs
@@ -67,16 +67,22 @@ case ${1:-} in
 
     # shellcheck disable=SC2086
     set -- $others
-    for name in "$1" "$2"; do on "$name" systemctl start ev-node & done
+    warm=
+    for _ in $(seq $(($# / 2))); do
+      warm="$warm $1"
+      shift
+    done
+    for name in $warm; do on "$name" systemctl start ev-node & done
     wait
-    for name in "$1" "$2"; do await "$name" 'raft node started with existing local state' & done
+    for name in $warm; do await "$name" 'raft node started with existing local state' & done
     wait
-    on "$3" systemctl start ev-node
+    on "$1" systemctl start ev-node
 
-    await "$3" 'produced block|syncing block'
+    await "$1" 'produced block|syncing block'
+    shift
     on "$first" 'cp /etc/ev-node/member.yaml /var/lib/ev-node/config/evnode.yaml &&
       cp /etc/ev-node/member.service /etc/systemd/system/ev-node.service && systemctl daemon-reload'
-    for name in "$first" "$4"; do on "$name" systemctl start ev-node & done
+    for name in "$first" "$@"; do on "$name" systemctl start ev-node & done
     wait
     ;;
   close)

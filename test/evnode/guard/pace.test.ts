@@ -29,7 +29,10 @@ read_pace
 begin_pace
 ${phases.map(([seconds, ms, does]) => `phase ${seconds} ${ms} ${does === 'leads' ? 'none' : 'all'}`).join('\n')}`)
   const env = { PATH: process.env['PATH'] }
-  const { stdout, stderr } = spawnSync('bash', ['--norc', '-uc', program, 'bash', dir], { encoding: 'utf8', env })
+  const { stdout, stderr } = spawnSync('bash', ['--norc', '-uc', program, 'bash', dir], {
+    encoding: 'utf8',
+    env,
+  })
   rmSync(dir, { recursive: true })
   expect(stderr).toBe('')
   return stdout === '' ? null : Number(stdout)
