@@ -24,6 +24,8 @@ import { finalityAmong } from './finality.ts'
 /** A node ends within seconds of its signal; one that does not is killed. */
 const stopTimeoutMs = 20_000
 const killTimeoutMs = 10_000
+/** Each pause between two inspections is downtime. */
+const pollMs = 25
 
 /**
  * Stops every node that answers, and forbids it to run Raft. All dead-man switches are armed first, and a member is
@@ -44,7 +46,7 @@ export async function holdDown(
     const isHeld = when !== 'first' && isHeldIn(await inspectHostState(context, host))
     if (!isHeld) {
       await runOk(context, host, careful(takePermit(spec, 'raft')))
-      await stop(context, host, careful, inTurn)
+      await stopAndDisable(context, host, careful, inTurn)
     }
     // The node's program reads the stores, and needs its files for that.
     if (when !== 'first') await restoreEdited(context, host)
@@ -53,9 +55,6 @@ export async function holdDown(
       if (!isHeld) await runOk(context, host, careful(takePermit(spec, 'single')))
       await runOk(context, host, careful(setKeyAside(spec)))
     }
-    if (isHeld) return
-    const unit = await unitStateOn(context, host)
-    if (unit.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(spec.unit)))
   }
   if (when === 'ranked')
     return onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
@@ -126,7 +125,7 @@ export async function isSeenTakenBack(context: MigrationContext): Promise<boolea
 export const isTakenBack = async (context: MigrationContext): Promise<boolean> =>
   (await orSilent(() => isSeenTakenBack(context))) ?? context.facts.restoreBest !== undefined
 
-async function stop(
+async function stopAndDisable(
   context: MigrationContext,
   host: Host,
   careful: (command: Command) => Command,
@@ -134,11 +133,14 @@ async function stop(
 ): Promise<void> {
   const { name, unit } = host.spec
   const isDown = async () => ((await isUnitUp(context, host, unit)) ? null : (true as const))
-  if (await isDown()) return
-  await inTurn(() => runOk(context, host, careful(askToStop(unit))))
-  if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200, dryRun: true }, isDown)) return
+  const state = await unitStateOn(context, host)
+  if (isUp(state)) await inTurn(() => runOk(context, host, careful(askToStop(unit))))
+  // This reloads systemd. The chain is down, so that time runs beside the node's shutdown.
+  if (state.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(unit)))
+  if (!isUp(state)) return
+  if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: pollMs, dryRun: true }, isDown)) return
   await runOk(context, host, careful(killUnit(unit)))
-  if (await until(context, { timeoutMs: killTimeoutMs, everyMs: 200 }, isDown)) return
+  if (await until(context, { timeoutMs: killTimeoutMs, everyMs: pollMs }, isDown)) return
   throw stuck(`${name}: ${unit} does not stop`)
 }
 
