@@ -14,11 +14,13 @@ const target = { host: 'localhost', port: 8545, tls: false, path: '/' }
 const callMaxMs = 150_000
 /** After the last transfer is sent. */
 const receiptsMaxMs = 90_000
+/** For the client by which the transfers are judged, to reach the block of the last receipt. */
+const catchesUpMaxMs = 90_000
 
 interface Transfer {
   readonly hash: string
   readonly sentMs: number
-  receipt?: { readonly blockHash: string; readonly waitMs: number }
+  receipt?: { readonly blockHash: string; readonly height: number; readonly waitMs: number }
 }
 
 interface Block {
@@ -81,8 +83,10 @@ export class Wallets {
   /** Judges by the blocks of a client that is asked directly. Those from `first` to `last` were made under load. */
   async count(client: Open, [first, last]: readonly [number, number]): Promise<TransferCount> {
     const blocks: Block[] = []
-    // The proxy may have shown a block that this client gets a moment later.
-    await sleep(5_000)
+    // The receipts come from the leader, and this client may be a follower's.
+    const shown = this.#accepted.reduce((max, { receipt }) => Math.max(max, receipt?.height ?? 0), 0)
+    const giveUpMs = Date.now() + catchesUpMaxMs
+    while ((await clientHead(client)) < shown && Date.now() < giveUpMs) await sleep(500)
     for (let number = first, head = await clientHead(client); number <= head; number++)
       blocks.push(await ask(client, 'eth_getBlockByNumber', toQuantity(number), false))
     const blockOf = new Map(
@@ -132,11 +136,16 @@ export class Wallets {
     this.#accepted.push(transfer)
     while (transfer.receipt === undefined && Date.now() < this.#giveUpMs) {
       await sleep(2_000)
-      const receipt = await this.#call<{ blockHash: string } | null>(
+      const receipt = await this.#call<{ blockHash: string; blockNumber: string } | null>(
         'eth_getTransactionReceipt',
         transfer.hash,
       )
-      if (receipt) transfer.receipt = { blockHash: receipt.blockHash, waitMs: Date.now() - transfer.sentMs }
+      if (receipt)
+        transfer.receipt = {
+          blockHash: receipt.blockHash,
+          height: Number(receipt.blockNumber),
+          waitMs: Date.now() - transfer.sentMs,
+        }
     }
     return transfer.receipt !== undefined
   }
