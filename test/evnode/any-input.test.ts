@@ -8,6 +8,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import { Secret } from '../../src/base/secret.ts'
+import { sizesIn } from '../../src/evnode/blob-limit.ts'
 import {
   blockOf,
   decodeHeader,
@@ -208,6 +209,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     (text) => [shown(text), ...[flattened, lastFork, queuedSenders].map((read) => read(objectOr(text)))],
     '{"last":{"forkId":"0x1"},"queued":{"0x1":{"1":""}}}',
   ],
+  ['the error of a block that no blob can hold', sizesIn, 'item size 5243001 exceeds max 5242880'],
   [
     "a client's version, log and pruning",
     (text) => [releaseIn(text), lastClientError(text), pruningOf(text.split(/\s/), text)],
@@ -547,6 +549,7 @@ const makers = new Set([
   'proposerAddressOf',
   'publicKeyOfSeed',
   'signerOfPublicKey',
+  'transactionBytesMax',
   'uncontainable',
 ])
 /** Functions that are tested through another one here. */
