@@ -41,7 +41,7 @@ function configured({ dir, target }: OpenSsh, ...lines: string[]): Promise<SshTa
     'HostName 127.0.0.1',
   ]
   writeFileSync(configFile, `Host node\n${[...lines, ...usual].join('\n')}\n`)
-  return sshRoute({ host: 'node' }, { name: 'node-1', configFile })
+  return sshRoute({ host: 'node', sudo: false }, { name: 'node-1', configFile })
 }
 
 const keyOf = ({ target }: OpenSsh) => `IdentityFile ${target.identityFiles?.[0]}`
@@ -84,7 +84,7 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     const user = userInfo().username
     writeFileSync(configFile, `Include ${included}\nMatch originalhost last user ${user}\n  ProxyJump door\n`)
 
-    const target = await sshRoute({ host: 'last', user }, { name: 'node-1', configFile })
+    const target = await sshRoute({ host: 'last', user, sudo: false }, { name: 'node-1', configFile })
     expect(target.through).toMatchObject({ port: jump.target.port })
     expect(await door(target).run(hello)).toMatchObject({ stdout: 'hello\n' })
 

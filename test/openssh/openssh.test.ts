@@ -108,7 +108,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
 
     test('a session limit below ours is reported with its name', async () => {
       const tight = await startOpenSsh(['MaxSessions 0'])
-      const door = openSsh({ ...tight.target, sudo: false })
+      const door = openSsh(tight.target)
       await expect(door.run(reads('try', ['true']))).rejects.toMatchObject({
         kind: 'refused',
         hint: expect.stringContaining('MaxSessions'),

@@ -107,6 +107,8 @@ export async function startOpenSsh(extra: readonly string[] = []): Promise<OpenS
       user: userInfo().username,
       identityFiles: [userKey],
       knownHostsFiles: [join(dir, 'known_hosts')],
+      // The tests run as the user who has started them, who may have no sudo.
+      sudo: false,
     },
     async stop() {
       await sshd.stop()

@@ -11,7 +11,10 @@ test('a login shell that takes longer than a connection may is waited for, and s
   const dir = mkdtempSync(join(tmpdir(), 'evha-slow-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   writeFileSync(join(dir, 'shell'), '#!/bin/sh\nsleep 2.5\nexec sh "$@"\n', { mode: 0o755 })
-  const { remote } = await host({ shell: join(dir, 'shell') }, withoutSudoAnswer, { connectTimeoutMs: 2_400 })
+  // The login says that it is root's, because the user who runs this test may have no sudo.
+  writeFileSync(join(dir, 'id'), '#!/bin/sh\necho 0\n', { mode: 0o755 })
+  const login = { shell: join(dir, 'shell'), env: { PATH: `${dir}:${process.env['PATH']}` } }
+  const { remote } = await host(login, withoutSudoAnswer, { connectTimeoutMs: 2_400 })
   expect(await remote.run({ ...echo, timeoutMs: 1_000 })).toMatchObject({ stdout: 'hello\n' })
 })
 
