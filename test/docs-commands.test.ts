@@ -118,7 +118,7 @@ test('every documented command that needs no host runs as it is written', async 
 
 /** The functions with which tests type a command; its words are in the call itself. The last two start a lab. */
 const typing =
-  /\b(?:evha|recipe|start|(?<line>(?:today\.)?(?:ends|runs?|type|migrates|goesAlone|guided))|(?<dry>asPlanned)|(?<labUp>onLab|withLab))\(/g
+  /\b(?:evha|recipe|start|(?<line>(?:today\.)?(?:expectExit|expectReport|run|type|migrates|goesAlone|guided))|(?<dry>asPlanned)|(?<labUp>onLab|withLab))\(/g
 
 /** Each call of a test that types a command, with its arguments. */
 function callsIn(source: string): string[] {
