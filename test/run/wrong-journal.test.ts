@@ -3,7 +3,7 @@
 
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { exitCodeOf } from '../../src/cli/exit-codes.ts'
 import { encodeLine, lineHash, noPrevious } from '../../src/journal/line.ts'
 import type { Body } from '../../src/journal/record.ts'
@@ -118,7 +118,11 @@ test('a state directory that cannot be written: nothing is begun, nothing is res
   const run = begun()
   const empty = join(scratch(), 'read-only')
   mkdirSync(empty)
-  for (const dir of [empty, join(run.stateDir, 'locks'), run.stateDir]) chmodSync(dir, 0o555)
+  for (const dir of [empty, join(run.stateDir, 'locks'), run.stateDir]) {
+    chmodSync(dir, 0o555)
+    // Only root could remove them like this.
+    onTestFinished(() => chmodSync(dir, 0o700))
+  }
   for (const act of [
     () => beginRun(migration, runbook, empty, ['migrate']),
     () => beginRun(migration, runbook, join(empty, 'below'), ['migrate']),

@@ -20,7 +20,7 @@ function peerWithFiles(): NodeSpec {
   writeFileSync(unitPath(spec), ownUnit, { mode: 0o640 })
   writeFileSync(configPath(spec), 'log: {level: warn}\n', { mode: 0o604 })
   writeFileSync(genesisPath(spec), '{}', { mode: 0o664 })
-  execFileSync('chown', ['4321:1234', configPath(spec), `${spec.home}/data`])
+  if (process.getuid?.() === 0) execFileSync('chown', ['4321:1234', configPath(spec), `${spec.home}/data`])
   execFileSync('touch', ['-d', '2020-02-02 02:02:02', unitPath(spec), configPath(spec)])
   return spec
 }

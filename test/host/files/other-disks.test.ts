@@ -65,18 +65,21 @@ test('a link that leads nowhere gives no list, because the list would be partial
   expect(readSurvey(locally(surveyHost(spec)).stdout).badLink).toMatch(/testapp leads nowhere$/)
 })
 
-test("root neither copies nor deletes what a link of the node's user leads to, unless that is the user's own", () => {
-  const { spec, disk } = linkedStore()
-  lchownSync(`${disk}/one/testapp`, 4321, 4321)
-  const refused = { code: 1, stderr: expect.stringContaining('testapp leads to a file of another user') }
-  expect(locally(listFiles(storeTree(spec), { running: true }))).toMatchObject(refused)
-  expect(locally(takeSnapshot(spec))).toMatchObject(refused)
-  write(permitDropInPath(spec), '')
-  expect(locally(restorePeer(spec)).code).toBe(0)
-  expect(readdirSync(`${disk}/two`)).toHaveLength(2)
-  execFileSync('chown', ['4321', `${disk}/two`])
-  expect(locally(listFiles(storeTree(spec), { running: true })).code).toBe(0)
-})
+test.runIf(process.getuid?.() === 0)(
+  "root neither copies nor deletes what a link of the node's user leads to, unless that is the user's own",
+  () => {
+    const { spec, disk } = linkedStore()
+    lchownSync(`${disk}/one/testapp`, 4321, 4321)
+    const refused = { code: 1, stderr: expect.stringContaining('testapp leads to a file of another user') }
+    expect(locally(listFiles(storeTree(spec), { running: true }))).toMatchObject(refused)
+    expect(locally(takeSnapshot(spec))).toMatchObject(refused)
+    write(permitDropInPath(spec), '')
+    expect(locally(restorePeer(spec)).code).toBe(0)
+    expect(readdirSync(`${disk}/two`)).toHaveLength(2)
+    execFileSync('chown', ['4321', `${disk}/two`])
+    expect(locally(listFiles(storeTree(spec), { running: true })).code).toBe(0)
+  },
+)
 
 test('an abort deletes the copy behind the links, and leaves the links', () => {
   const { spec, disk } = linkedStore()
