@@ -12,6 +12,8 @@ const env = {
   // script/test keeps these certificates from all other tests.
   NODE_EXTRA_CA_CERTS: process.env['EVHA_CA_CERTS'],
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name))),
+  // An operator's workstation may be unable to compile an addon.
+  npm_config_nodedir: '/nonexistent',
 }
 
 export async function outputIn(cwd: string, program: string, ...args: string[]): Promise<string> {
