@@ -68,9 +68,11 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
     await runOnHost(hosts, 'node-1', 'install /dev/stdin /usr/local/sbin/docker', brokenCopy)
     expect((await attach(hosts, ...saving)).stdout).toContain('unexpected EOF')
     expect(await folder()).toBe(before)
+    // The log also has the blocks from before the stop, which may be less than a second ago.
     await inProject(
       hosts,
-      `until docker logs --since 2s ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
+      `started=$(docker inspect --format '{{.State.StartedAt}}' ${stack.container})
+      until docker logs --since "$started" ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
     )
     await writeRunbook(hosts, ...saving)
     expect(await inProject(hosts, `cat ${loadRunbook(hosts.runbook).source.home}/config/signer.json`)).toBe(
