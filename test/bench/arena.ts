@@ -174,7 +174,7 @@ async function configure(hosts: Hosts, blockTime: string): Promise<void> {
   await outputOnHost(hosts, 'node-1', `cat > ${config}`, merged.text)
 }
 
-/** Removes everything that any way of migrating may have left, evha's own files too. */
+/** Removes everything that any way of migrating may have left, evha's own files too. A rollback would read the last chain's heights in the journal. */
 function clear(hosts: Hosts, host: string): Promise<string> {
   return outputOnHost(
     hosts,
@@ -182,7 +182,8 @@ function clear(hosts: Hosts, host: string): Promise<string> {
     `systemctl disable -q ev-node 2>/dev/null; systemctl kill -s KILL ev-node 2>/dev/null; systemctl stop ev-node 2>/dev/null
      rm -f ${unit}.d/94-evha-guard.conf; systemctl start evha-guard-ev-node 2>/dev/null; systemctl stop evha-guard-ev-node 2>/dev/null
      rm -rf ${home} ${unit} ${unit}.d /etc/ev-node/member.* /var/lib/evha /run/evha /run/hand-tuned-*
-     systemctl daemon-reload; systemctl reset-failed; install -d -m 755 /etc/ev-node`,
+     systemctl daemon-reload; systemctl reset-failed; install -d -m 755 /etc/ev-node
+     journalctl -q --rotate; rm -f /var/log/journal/*/*@* /run/log/journal/*/*@*`,
   )
 }
 
