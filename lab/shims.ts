@@ -34,7 +34,7 @@ export function writeShims(
   write('systemd-run', 'echo "a host of the lab can neither reboot nor lose its network" >&2; exit 1')
   // All hosts of a lab have this machine's clock.
   write('timedatectl', 'echo yes')
-  write('sudo', 'while [ "$1" = -n ] || [ "$1" = -- ]; do shift; done\nexec "$@"')
+  write('sudo', 'while [ "$1" = -n ] || [ "$1" = -k ] || [ "$1" = -- ]; do shift; done\nexec "$@"')
   write('runuser', 'if [ "$1" = -u ]; then shift 2; fi\nif [ "$1" = -- ]; then shift; fi\nexec "$@"')
   // The same bytes on every host, because this is the node's binary there, and evha compares binaries.
   const program = join(built, 'lab', 'standin', app === 'evm' ? 'evm.js' : 'main.js')
