@@ -211,8 +211,8 @@ as_follower() {
 
 # --- A member whose RPC has stopped answering
 
-# node.md: The shutdown that hangs
-hangs_in_shutdown() { [ "$role" = closed ] && ((hasProduced && quiet > shutdownMax)); }
+# node.md: The shutdown that hangs. A leader can lose the lead before its first block; then only its log tells that from an election.
+hangs_in_shutdown() { [ "$role" = closed ] && ((hasProduced && quiet > shutdownMax || haltAge > shutdownMax)); }
 # An elected member closes its RPC, and opens it again only when DA has answered.
 waits_for_da_to_lead() { [ "$role:$da" = closed:bad ]; }
 is_dispensable() { ((!votes)) || { ! waits_for_da_to_lead && may_leave; }; }

@@ -8,6 +8,8 @@ initial_facts() {
   hasAnswered=0     # RPC has answered at least once
   quiet=0           # for how long RPC has not answered
   age=0             # of the process
+  isHalting=0       # it has logged the beginning of its shutdown
+  haltAge=0         # since then
 
   # Its Raft port
   votes=0           # the port answers

@@ -169,6 +169,11 @@ observe_own_raft() {
   if ((isPrimed && isCutOff && !hasP2p)) && has_logged 'started with existing local state' all; then hasP2p=1; fi
 }
 
+observe_shutdown() {
+  if [ "$role" = closed ] && ((hasAnswered && !isHalting)) && has_logged 'halting full node' 200; then isHalting=1; fi
+  lasts haltAge "$isHalting"
+}
+
 observe_log_and_peers() {
   observe_log
   logIdle=$((now - loggedAt))
@@ -183,7 +188,10 @@ observe_trouble() {
       ((listens)) || observe_listening
       if ((!isLive && isLogRead && logIdle > 1 && (!isCompared || highest > logged))) && [ ! -e "$volatile/on-da" ]; then every 3 compare_with_da "$logged"; fi
       ;;
-    *) observe_own_raft ;;
+    *)
+      observe_shutdown
+      observe_own_raft
+      ;;
   esac
 }
 

@@ -96,6 +96,8 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['its KMS hangs for minutes', 'idle=126 waitsForKms=1', 'end_stalled'],
   ["the next leader's KMS hangs too", 'idle=999 waitsForKms=1 hasProduced=0', 'none'],
   ['it hangs in its shutdown', 'role=closed quiet=4', 'resign'],
+  ['it hangs there before its first block', 'role=closed quiet=4 hasProduced=0 haltAge=4', 'resign'],
+  ['its shutdown has just begun', 'role=closed quiet=9 hasProduced=0 haltAge=3', 'none'],
   ['it follows', 'role=follower', 'forbid'],
 ])
 

@@ -110,6 +110,10 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['forbid', 'hold=all ', ''],
     ['forbid', ' && rm -f "$volatile/allowed"', ''],
   ],
+  hangs: [
+    ['observe_trouble', 'observe_shutdown', ':'],
+    ['observe_shutdown', " && has_logged 'halting full node' 200", ''],
+  ],
   handOver: [
     ['hand_over', 'keep_filter', ':'],
     ['hand_over', '{successor,allowed}', 'successor'],

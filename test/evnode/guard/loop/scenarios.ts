@@ -413,6 +413,20 @@ export const scenarios = {
     },
   ),
 
+  hangs: scenario('a leader that hangs in its shutdown before its first block is killed', async (host) => {
+    await leads(host)
+    // An elected member closes its RPC too, until DA has answered.
+    host.node.role = 'closed'
+    for (const seconds of [1, 4]) await host.later(seconds)
+    expectAllowed(host)
+    host.log('lost leadership\nhalting full node and its sub services...')
+    for (const seconds of [1, 3]) await host.later(seconds)
+    expect(host.guardCode).toBeNull()
+    await host.later(1)
+    expect([host.guardCode, host.read('said')]).toEqual([0, expect.stringContaining('it hangs')])
+    expect(await host.signalOfGuard()).toBe('SIGKILL')
+  }),
+
   handOver: scenario('a leader is held before its successor stands', async (host) => {
     await leads(host)
     const [, successor] = host.node.peers
