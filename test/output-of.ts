@@ -1,4 +1,5 @@
 import type { ChildProcess } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
 
 export interface Ended {
   readonly code: number | null
@@ -15,6 +16,18 @@ interface Limit {
 
 const printedMax = 4_000
 const atWork = new Set<() => string>()
+
+/** The state of each thread, and where the kernel has it wait. That tells a stopped process from a stuck disk or a deadlock. */
+function threadsOf({ pid }: ChildProcess): string {
+  const read = (thread: string, file: string) => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8')
+  try {
+    return readdirSync(`/proc/${pid}/task`)
+      .map((thread) => `${/^State:\s*(\S)/m.exec(read(thread, 'status'))?.[1]} ${read(thread, 'wchan')}`)
+      .join(', ')
+  } catch {
+    return 'ended'
+  }
+}
 
 /**
  * The whole output of a process, and how it ended. Rejects when the process cannot start or takes too long, with the
@@ -42,8 +55,8 @@ export function outputOf(child: ChildProcess, { says, timeoutMs }: Limit = {}): 
     child.once('close', (code) => done({ code, stdout, stderr }))
     if (timeoutMs === undefined) return
     timer = setTimeout(() => {
+      fail(new Error(`killed, it took too long (threads: ${threadsOf(child)}): ${told()}`))
       child.kill('SIGKILL')
-      fail(new Error(`killed, it took too long: ${told()}`))
     }, timeoutMs)
   }).finally(() => {
     clearTimeout(timer)

@@ -1,9 +1,9 @@
 // evha as npm packs it from a fresh clone of the committed files, and installs it outside the checkout.
 
-import { execFile } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { outputOf } from '../output-of.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -14,10 +14,16 @@ const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name))),
   // An operator's workstation may be unable to compile an addon.
   npm_config_nodedir: '/nonexistent',
+  // A failure then shows npm's last step.
+  npm_config_loglevel: 'silly',
 }
 
+/** The limit needs `outputOf`'s SIGKILL: while npm unpacks a package, it puts off a SIGTERM. */
 export async function outputIn(cwd: string, program: string, ...args: string[]): Promise<string> {
-  return (await promisify(execFile)(program, args, { cwd, env, timeout: 400_000 })).stdout.trim()
+  const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  const { code, stdout, stderr } = await outputOf(child, { timeoutMs: 400_000 })
+  if (code !== 0) throw new Error(`${child.spawnargs.join(' ')} exited with ${code}: ${stderr.slice(-4_000)}`)
+  return stdout.trim()
 }
 
 /** Installs it below `dir`, from a commit that is a release. Returns its program, and its version. */
