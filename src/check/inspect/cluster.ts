@@ -12,18 +12,19 @@ import type { Host, NodesContext, StepContext } from '../../step/step.ts'
 import { portFindings } from '../../traffic/member-ports.ts'
 import { trafficFindings } from '../../traffic/route-findings.ts'
 import { routeFindings } from '../../traffic/talkers/route.ts'
+import { paceWindowMs } from '../block-pace.ts'
 import { ifKnown, known, type Measured, measure, NotChecked } from '../measured.ts'
 import { closedRaftLinks, p2pLinkFindings } from '../preflight/links.ts'
 import { findUnmounted, readUnmounted } from '../preflight/mounts.ts'
 import { dialled, roundTrips } from '../preflight/round-trips.ts'
 import { rosterOf } from '../roster.ts'
-import type { ChainPace, ChainSnapshot, LastCheck, OnDa, Snapshot, Standing } from '../snapshot.ts'
+import type { ChainPace, ChainSnapshot, LastCheck, OnDa, Outcomes, Snapshot, Standing } from '../snapshot.ts'
 import { compareChains, contradictedBy, readDaHeaders, type Store } from './chains.ts'
 import { clientFindings } from './clients.ts'
 import { inspectDaHeights, inspectDaStart } from './da.ts'
 import { withLimit } from './da-limits.ts'
 import { raftMembersOf } from './membership.ts'
-import { inspectOutcomes } from './outcomes.ts'
+import { inspectOutcomes, isBad } from './outcomes.ts'
 import { inspectSettings } from './settings.ts'
 import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
 import { updateFindings } from './updates.ts'
@@ -173,11 +174,12 @@ export async function inspectCluster(
     inspectOutcomes(here, roster, standing.pace),
     roster.seats.some(({ log }) => log?.hasOversized) ? findOversized(context, reached) : null,
   ])
+  const newest = await renewedIfOld(context, { standing, outcomes }, startedMs)
   return {
-    ...standing,
+    ...newest.standing,
     ...compared,
     nodes: context.nodes.map((host) => ({
-      ...of(standing.nodes, host),
+      ...of(newest.standing.nodes, host),
       settings: of(settings, host),
       raftMembers: of(raftMembers, host),
       unmounted: of(unmounted, host),
@@ -186,7 +188,7 @@ export async function inspectCluster(
       daStart: of(daStart, host),
       guardOnDa: of(guardOnDa, host),
     })),
-    outcomes,
+    outcomes: newest.outcomes,
     ...(oversized === null ? {} : { oversized }),
     isAutoTiming: context.runbook.raft.timing === 'auto',
     clocksMs,
@@ -201,6 +203,22 @@ export async function inspectCluster(
     users,
     updates,
   }
+}
+
+/** Half of the minute in which a slow pace becomes a bad outcome. */
+const outcomesOldMs = paceWindowMs / 2
+
+/** Slow hosts can stretch an inspection over minutes. Good news from its beginning must not become the verdict at its end. */
+async function renewedIfOld(
+  context: StepContext,
+  first: { readonly standing: Standing; readonly outcomes: Outcomes },
+  startedMs: number,
+): Promise<typeof first> {
+  const { produces, voting, seats } = rosterOf(first.standing)
+  const wasGood = produces === true && voting.length === seats.length && !isBad(first.outcomes)
+  if (!wasGood || context.now() - startedMs < outcomesOldMs) return first
+  const standing = await inspectStanding(context, first.standing.pace)
+  return { standing, outcomes: await inspectOutcomes(context, rosterOf(standing), standing.pace) }
 }
 
 /** The part of the snapshot that a gate judges. The run has compared the blocks below `from` itself. */

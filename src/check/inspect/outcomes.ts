@@ -27,6 +27,9 @@ import { measure, NotChecked } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { ChainPace, Outcomes, Unserved } from '../snapshot.ts'
 
+export const isBad = ({ slow, unserved }: Pick<Outcomes, 'slow' | 'unserved'>): boolean =>
+  ('value' in slow && slow.value !== null) || ('value' in unserved && unserved.value.length > 0)
+
 /** A chain that makes no block has that finding, and no other outcome is asked for. */
 export async function inspectOutcomes(
   context: NodesContext,
@@ -47,9 +50,10 @@ export async function inspectOutcomes(
     ),
     measure('the proxies cannot be asked', async () => (runs ? unservedAt(context, voting) : [])),
   ])
-  const isBad = ('value' in slow && slow.value !== null) || ('value' in unserved && unserved.value.length > 0)
   const leaderError =
-    isBad && leader !== undefined ? await orNull(context, () => lastErrorOf(context, leader)) : null
+    isBad({ slow, unserved }) && leader !== undefined
+      ? await orNull(context, () => lastErrorOf(context, leader))
+      : null
   return { slow, unserved, leaderError }
 }
 
