@@ -87,17 +87,20 @@ export class Service {
     return isUp ? 'started' : 'failed'
   }
 
-  /** Sends SIGTERM to the group, then SIGKILL after the time limit; resolves when the process is gone. */
+  /** Resolves when the process is gone, and a start that was under way has ended. */
   async stop(): Promise<void> {
+    await this.#terminate()
+    await this.#starting
+  }
+
+  /** Sends SIGTERM to the group, then SIGKILL after the time limit. */
+  async #terminate(): Promise<void> {
     clearTimeout(this.#timer)
-    const child = this.#child
-    if (child === undefined) {
-      this.#stopping = true
+    this.#stopping = true
+    if (this.#child === undefined) {
       if (this.active !== 'failed') this.#settle('inactive', 'dead', 'success')
-      await this.#starting
       return
     }
-    this.#stopping = true
     this.active = 'deactivating'
     this.sub = 'stop-sigterm'
     this.kill('SIGTERM')
@@ -197,7 +200,8 @@ export class Service {
       return this.result === 'success'
     }
     if (await this.#runAll('ExecStartPost')) return true
-    await this.stop()
+    // `stop` would wait for this very start.
+    await this.#terminate()
     return this.#notStarted()
   }
 
