@@ -1,4 +1,5 @@
 import { blocked, EvhaError, rethrowUnless } from '../base/errors.ts'
+import { refuseOversized } from '../chain/da/oversized.ts'
 import { executionFact } from '../evm/execution.ts'
 import { effectiveConfig } from '../evnode/config/effective.ts'
 import { kmsFact } from '../evnode/config/kms.ts'
@@ -46,8 +47,10 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
   const clients = clientsIn(inspections)
   const cluster = clusterOf(context, { ...chain, ...clients })
   const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs }).catch(
-    (thrown: unknown) => {
+    async (thrown: unknown) => {
       rethrowUnless(thrown, 'failed')
+      // Such a block ends one leader after the other, and no repair helps.
+      await refuseOversized(context, nodes)
       throw blocked(
         `not every node votes: ${thrown.message}`,
         'bring that node back first with `evha repair RUNBOOK NODE`',

@@ -1,6 +1,7 @@
 // A command that check has printed looks at its finding again.
 
 import { expect } from 'vitest'
+import { withAnswers } from './answers.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
 import { atEnd } from './parts.ts'
@@ -107,4 +108,22 @@ day('the repair of a healthy member names no failed step', async (today) => {
   await today.migrated()
   const { said } = await today.expectExit(3, repair)
   expect(said).toContain('The repair of sim-chain did not begin, and nothing was changed.')
+})
+
+day('no command advises a repair for a member that a block too large has ended', async (today) => {
+  await today.migrated()
+  await stop(today)
+  const givesUp = JSON.stringify({
+    error: 'single item exceeds DA blob size limit: item size 5243012 exceeds max 5242880',
+    message: 'CRITICAL: Data exceeds DA blob size limit - halting to prevent live lock',
+  })
+  const { said } = await withAnswers(
+    (host, command, outcome) => {
+      const isLog = host === 'node-3' && command.argv.join().includes('journalctl')
+      return isLog ? { ...outcome, stdout: `4000000000.000000 node testapp[1]: ${givesUp}\n` } : outcome
+    },
+    () => today.expectExit(3, 'drill RUNBOOK'),
+  )
+  expect(said).toContain('no blob can hold a block: it needs 5243012 bytes')
+  expect(said).not.toContain('evha repair')
 })
