@@ -15,6 +15,10 @@ const dueShareMin = 2 / 3
 
 export const isSlowerThan = (ms: number, dueMs: number): boolean => ms * dueShareMin > dueMs
 
+/** Compares with the chain's usual pace, so it is false for a chain that was always this slow. */
+export const hasSlowed = (pace: BlockPace): pace is BlockPace & { readonly usualMs: number } =>
+  pace.usualMs !== null && isSlowerThan(pace.recentMs, pace.usualMs)
+
 /** A chain that has made so many blocks within the window is not slow. */
 export const enoughBlocks = (blockTimeMs: number): number =>
   Math.ceil((dueShareMin * paceWindowMs) / blockTimeMs)

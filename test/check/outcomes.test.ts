@@ -1,7 +1,7 @@
 // The outcomes: the pace by the times in the blocks, and the verdict on each.
 
 import { expect, test, vi } from 'vitest'
-import { inspectOutcomes } from '../../src/check/inspect/outcomes.ts'
+import { inspectOutcomes, isBad } from '../../src/check/inspect/outcomes.ts'
 import { rosterOf } from '../../src/check/roster.ts'
 import { judge } from '../../src/check/verdict.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
@@ -57,7 +57,7 @@ async function paceOf(stretches: readonly Stretch[], life: Life = {}) {
     vi.unstubAllEnvs(),
   )
   const { findings, state } = judge({ ...snapshot, outcomes })
-  return { finding: findings.find(({ id }) => id === 'blocks-slow'), state, read }
+  return { finding: findings.find(({ id }) => id === 'blocks-slow'), state, read, outcomes }
 }
 
 const hour: Stretch = [3_600, 1_000]
@@ -110,7 +110,9 @@ test.each<[string, readonly Stretch[], Life, string | undefined]>([
     'blocks',
   ],
 ])('the pace: %s', async (_, stretches, life, level) => {
-  const { finding, state } = await paceOf(stretches, life)
+  const { finding, state, outcomes } = await paceOf(stretches, life)
+  // A slow check measures again only what would let it exit 0.
+  expect(isBad(outcomes)).toBe(level === 'blocks')
   expect([finding?.level, state]).toEqual([level, level === 'blocks' ? 'degraded' : 'healthy'])
 })
 

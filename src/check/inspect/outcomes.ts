@@ -18,17 +18,21 @@ import { targetOf } from '../../traffic/route-units.ts'
 import {
   type BlockPace,
   enoughBlocks,
+  hasSlowed,
   isSlowerThan,
   paceWindowMs,
   recentMsOf,
   usualMsOf,
 } from '../block-pace.ts'
-import { measure, NotChecked } from '../measured.ts'
+import { ifKnown, measure, NotChecked } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { ChainPace, Outcomes, Unserved } from '../snapshot.ts'
 
-export const isBad = ({ slow, unserved }: Pick<Outcomes, 'slow' | 'unserved'>): boolean =>
-  ('value' in slow && slow.value !== null) || ('value' in unserved && unserved.value.length > 0)
+/** Whether one of these outcomes blocks. A chain that was always slow only gets a warning. */
+export function isBad({ slow, unserved }: Pick<Outcomes, 'slow' | 'unserved'>): boolean {
+  const pace = ifKnown(slow) ?? null
+  return (pace !== null && hasSlowed(pace)) || (ifKnown(unserved) ?? []).length > 0
+}
 
 /** A chain that makes no block has that finding, and no other outcome is asked for. */
 export async function inspectOutcomes(

@@ -3,7 +3,7 @@
 import { type LostFile, lossesInWords, restoreStartFiles } from '../../host/guard/lost-start-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
-import { isSlowerThan, paceWindowMs } from '../block-pace.ts'
+import { hasSlowed, paceWindowMs } from '../block-pace.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { Snapshot } from '../snapshot.ts'
@@ -50,7 +50,7 @@ function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
   const perMinute = (ms: number) => Math.round(paceWindowMs / ms)
   const made = `the cluster makes ${perMinute(recentMs)} blocks a minute`
   const why = 'every transaction waits longer for its block, and the chain takes fewer of them'
-  if (usualMs === null || !isSlowerThan(recentMs, usualMs))
+  if (!hasSlowed(pace))
     return [
       warns(
         'blocks-slow',
@@ -71,7 +71,7 @@ function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
     blocks(
       'blocks-slow',
       roster.leader ?? everyNode,
-      `${made}, and usually ${perMinute(usualMs)}`,
+      `${made}, and usually ${perMinute(pace.usualMs)}`,
       why,
       successor === undefined
         ? `inspect the load and the disk, ${inspect}`

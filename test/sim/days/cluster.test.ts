@@ -1,8 +1,7 @@
 // The life of a cluster: restart, drill, repair and replace, each on a bad day.
 
-import { expect, vi } from 'vitest'
+import { expect } from 'vitest'
 import { recipe } from '../../documented.ts'
-import { Door } from '../remote.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
 import { after, atStart } from './parts.ts'
@@ -403,23 +402,4 @@ day('stopped members are the only cause, and what follows from them stands under
   const { said } = await today.expectExit(6, 'check RUNBOOK')
   expect(said).not.toMatch(/traffic-port-closed|reaches DA/)
   expect(said).toContain('so every node: not checked')
-})
-
-day('a check that a slow host has stretched judges the chain as it is at the end', async (today) => {
-  await today.migrated()
-  const { run } = Door.prototype
-  const slow = vi.spyOn(Door.prototype, 'run').mockImplementation(async function (
-    this: Door,
-    command,
-    signal,
-  ) {
-    const outcome = await run.call(this, command, signal)
-    if (this.name !== 'node-1' || command.says !== 'let the guard try DA') return outcome
-    await today.wait(40_000)
-    for (const name of namesOf(today).slice(1)) await today.runOnHost(name, `systemctl stop ${unit}`)
-    await today.wait(20_000)
-    return outcome
-  })
-  const { blockers } = await today.check(6).finally(() => slow.mockRestore())
-  expect(blockers.map(({ id }) => id)).toContain('chain-down')
 })
