@@ -41,6 +41,24 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     expect((await check(hosts)).blockers).toEqual([])
   })
 
+  stage("the running leader's store is deleted: the printed repair mends it", async (hosts) => {
+    const leader = await leaderOf(hosts)
+    await runOnHost(hosts, leader, 'rm -r /var/lib/ev-node/data')
+    const { host, cure } = await blocker(hosts, /could not start again without its store/)
+    expect(host).toBe(leader)
+    await types(hosts, cure)
+    await makesBlocks(hosts)
+  })
+
+  stage("a follower's Raft log is zeroed after its second page: repair finds the way", async (hosts) => {
+    const follower = await followerOf(hosts)
+    const zeroes = 'fallocate --punch-hole --offset 8192 --length 1G /var/lib/ev-node/raft/raft-log.db'
+    await runOnHost(hosts, follower, `systemctl stop ev-node; ${zeroes}; systemctl start ev-node || :`)
+    await types(hosts, (await blocker(hosts, /down or does not vote|exits at every start/)).cure)
+    await makesBlocks(hosts)
+  })
+
+  // From here on a guard may hand over at any time. That restarts a leader, which then gets a deleted store anew.
   stage(
     "the leader's disk takes four writes a second: its guard hands over within two minutes",
     async (hosts) => {
@@ -69,23 +87,6 @@ export function outcomeStages(stage: Stage<Hosts>): void {
     await sleep(200_000)
     await Promise.all(hosts.names.map((host) => hosts.throttle(host, 'disk', 0)))
     expect((await slowHandOvers(hosts)).length - before).toBeLessThan(2)
-    await makesBlocks(hosts)
-  })
-
-  stage("the running leader's store is deleted: the printed repair mends it", async (hosts) => {
-    const leader = await leaderOf(hosts)
-    await runOnHost(hosts, leader, 'rm -r /var/lib/ev-node/data')
-    const { host, cure } = await blocker(hosts, /could not start again without its store/)
-    expect(host).toBe(leader)
-    await types(hosts, cure)
-    await makesBlocks(hosts)
-  })
-
-  stage("a follower's Raft log is zeroed after its second page: repair finds the way", async (hosts) => {
-    const follower = await followerOf(hosts)
-    const zeroes = 'fallocate --punch-hole --offset 8192 --length 1G /var/lib/ev-node/raft/raft-log.db'
-    await runOnHost(hosts, follower, `systemctl stop ev-node; ${zeroes}; systemctl start ev-node || :`)
-    await types(hosts, (await blocker(hosts, /down or does not vote|exits at every start/)).cure)
     await makesBlocks(hosts)
   })
 }
