@@ -70,7 +70,7 @@ async function part(main: string, { beforeUsers, setUp, work }: Part): Promise<v
     await (keptDir === undefined ? setUp?.(scene) : scene.forgetEarlierRun())
     await work(scene)
   } catch (thrown) {
-    throw thrown instanceof Miss ? thrown : await withLogs(thrown, hosts)
+    throw await withLogs(thrown, hosts)
   } finally {
     scene?.users.stop()
     if (!values.keep) await down?.()
