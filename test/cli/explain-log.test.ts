@@ -100,34 +100,37 @@ function* pieces(turns: (turn: number) => Buffer | string, bytesMax: number): Ge
   }
 }
 
-/** The heap of evha's own code, in MiB. It grows with each release. */
-function ownHeapMb(): number {
-  const tells = 'process.on("exit", () => { gc(); console.error(process.memoryUsage().heapUsed / 2 ** 20) })'
-  const words = [
-    '--expose-gc',
-    '--import',
-    `data:text/javascript,${tells}`,
-    built,
-    'explain-log',
-    '-',
-    '--json',
-  ]
-  return Number(spawnSync(process.execPath, words, { input: 'one line\n', encoding: 'utf8' }).stderr)
-}
+// A heap limit near evha's own size cannot measure this: there V8 aborts or not by the timing of its collections.
+// The second collection waits until the buffers of the first are freed.
+// `external` would count the 16 MiB of ssh2's WebAssembly, which may load before or after a short log ends.
+const tellsKept = `process.stdin.on('end', () => {
+  gc()
+  gc()
+  const { heapUsed, arrayBuffers } = process.memoryUsage()
+  console.error('kept', heapUsed + arrayBuffers)
+})`
 
-/** The log has 16 MiB, so evha would fail if it kept a quarter of it. */
-const spareMb = 3
-
-test.each(Object.entries(endless))('%s cost no memory', async (_name, turns) => {
-  const heap = `--max-old-space-size=${Math.ceil(ownHeapMb()) + spareMb}`
-  const child = spawn(process.execPath, [heap, built, 'explain-log', '-', '--json'], {
+/** Explains a log, and measures what evha holds in its heap and in buffers when the log ends. */
+async function measured(log: Iterable<Buffer>): Promise<{ keptMb: number; peakMb: number }> {
+  const flags = ['--expose-gc', `--import=data:text/javascript,${encodeURIComponent(tellsKept)}`]
+  const child = spawn(process.execPath, [...flags, built, 'explain-log', '-', '--json'], {
     env: { ...process.env, ...tellsPeak },
   })
   const ended = outputOf(child)
   // If evha stops reading early, its exit code gives the reason.
-  await pipeline(Readable.from(pieces(turns, 16 * 1024 * 1024)), child.stdin).catch(() => undefined)
+  await pipeline(Readable.from(log), child.stdin).catch(() => undefined)
   const { code, stdout, stderr } = await ended
   expect(code, stderr.slice(-500)).toBe(0)
   expect((JSON.parse(stdout) as LogStory).lines).toBeGreaterThan(0)
-  expect(peakMbIn(stderr)).toBeLessThan(200)
+  return { keptMb: Number(/^kept (\d+)$/m.exec(stderr)?.[1]) / 2 ** 20, peakMb: peakMbIn(stderr) }
+}
+
+/** The log has 16 MiB, so the test fails if evha keeps a fifth of it. */
+const spareMb = 3
+
+test.each(Object.entries(endless))('%s cost no memory', async (_name, turns) => {
+  const own = await measured([Buffer.from('one line\n')])
+  const { keptMb, peakMb } = await measured(pieces(turns, 16 * 2 ** 20))
+  expect(keptMb - own.keptMb).toBeLessThan(spareMb)
+  expect(peakMb).toBeLessThan(200)
 })
