@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import ssh2 from 'ssh2'
 import { hostFiles, type LabExecution, type LabHost, type LabInfo, labFiles } from './layout.ts'
+import { freeBlock } from './ports.ts'
 
 /** The decisions of `lab up` for the lab's process. */
 export interface LabPlan {
@@ -70,7 +70,7 @@ export async function planLab({
   writeFileSync(`${identityFile}.pub`, `${operator.public}\n`)
   const addresses = Array.from({ length: nodes }, (_, i) => `127.0.0.${11 + i}`)
   // The same ports on all hosts, as in real clusters, and free on every address.
-  const ports = await freePorts(['127.0.0.1', proxyAddress, ...addresses])
+  const ports = await freeBlock(['127.0.0.1', proxyAddress, ...addresses])
   // On an EVM chain the last one is the P2P port of the clients.
   const [ssh = 0, rpc = 0, p2p = 0, raft = 0, da = 0, eth = 0, engine = 0, tx = 0] = ports
   const hostKeys: Record<string, string> = {}
@@ -144,56 +144,6 @@ export function freshKey(comment: string): { private: string; public: string } {
     const readable = [key.private, key.public].every((text) => !(ssh2.utils.parseKey(text) instanceof Error))
     if (readable || tries === 20) return key
   }
-}
-
-/** How many successive ports a lab has. */
-const blockSize = 8
-const blocks = { from: 20_000, count: 1_500 }
-
-/**
- * A block of ports that are free on every address. The lab binds the first port while it runs; its nodes use the
- * others, which no other lab takes or tries meanwhile. They are released again after the test, so a later bind may
- * still fail.
- */
-async function freePorts(addresses: readonly string[]): Promise<number[]> {
-  const areFree = async (ports: readonly number[]): Promise<boolean> => {
-    const asked = ports.flatMap((port) => addresses.map((address) => isFree(port, address)))
-    return (await Promise.all(asked)).every(Boolean)
-  }
-  for (let tries = 0; tries < 500; tries++) {
-    const first = blocks.from + blockSize * Math.floor(Math.random() * blocks.count)
-    const block = Array.from({ length: blockSize }, (_, i) => first + i)
-    const claim = await claimed(first)
-    if (claim === null) continue
-    // The first port is tried alone, because a test binds a port for a moment, and could take it from a restarting node
-    // of another lab.
-    if ((await areFree(block.slice(0, 1))) && (await areFree(block.slice(1)))) return block
-    claim.close()
-  }
-  return []
-}
-
-/**
- * Reserves a block for this process, so that no other lab takes it at the same moment. When the process ends, the lab
- * has bound its first port. null when another process has it. Only Linux has names of this kind; elsewhere nothing is
- * reserved.
- */
-function claimed(first: number): Promise<{ close(): void } | null> {
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', ({ code }: NodeJS.ErrnoException) =>
-      resolve(code === 'EADDRINUSE' ? null : { close: () => undefined }),
-    )
-    server.listen({ path: `\0evha-lab-ports-${first}` }, () => resolve(server.unref()))
-  })
-}
-
-function isFree(port: number, host: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', () => resolve(false))
-    server.listen(port, host, () => server.close(() => resolve(true)))
-  })
 }
 
 /** The runbook of a lab, for `evha migrate`, or for `evha bootstrap` without a chain. */

@@ -1,8 +1,8 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePort } from '../free-ports.ts'
 import { built, evha } from './built.ts'
 import { runbookOn } from './runbook.ts'
 
@@ -14,22 +14,12 @@ const nodeKey = join(import.meta.dirname, '../fixtures/evnode/homes/node-1/node_
 
 beforeAll(async () => {
   await built()
-  writeFileSync(runbook, runbookOn(await closedPort(), dir))
+  writeFileSync(runbook, runbookOn(await freePort(), dir))
   // A known_hosts file without hosts. The port is closed, so no key is ever checked.
   writeFileSync(join(dir, 'known_hosts'), '')
   writeFileSync(join(dir, 'operator_key'), '', { mode: 0o600 })
 }, 120_000)
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
-
-/** A port that was free a moment ago. */
-async function closedPort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const address = server.address()
-  if (address === null || typeof address === 'string') throw new Error('no port')
-  await new Promise((resolve) => server.close(resolve))
-  return address.port
-}
 
 test.each([
   ['a mistyped command', ['migrat', 'x'], "unknown command 'migrat'", 'did you mean migrate?'],

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import { startDa } from '../../lab/da/da.ts'
+import { freePort } from '../free-ports.ts'
 import { until } from '../lab/standin/until.ts'
 
 /** A running data availability node. */
@@ -67,12 +67,4 @@ async function startLocalDa(binary: string): Promise<RunningDa> {
       await closed
     },
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as { port: number }
-  await new Promise((done) => server.close(done))
-  return port
 }

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../openssh/openssh.ts'
+import { freePort } from '../free-ports.ts'
 
 export const hasPrometheus = existsSync('/usr/bin/promtool')
 export const monitoring = join(import.meta.dirname, '..', '..', 'monitoring')

@@ -6,8 +6,9 @@ import { Secret } from '../../src/base/secret.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { urlTarget } from '../../src/evnode/rpc/json-rpc.ts'
 import { endsSubscription } from '../../src/evnode/rpc/web-socket.ts'
+import { freePort } from '../free-ports.ts'
 import { fixture } from './fixture.ts'
-import { closedPort, dial, http, player } from './player.ts'
+import { dial, http, player } from './player.ts'
 
 const options = { address: 'http://10.77.0.6:7980', timeoutMs: 20_000 }
 const namespace = '00000000000000000000000000000000000000e075c121e8704e418f8f'
@@ -70,7 +71,7 @@ test('a head without a height is invalid', async () => {
 })
 
 test('a closed DA is a value', async () => {
-  const port = await closedPort()
+  const port = await freePort()
   expect((await daClient(() => dial(port), options).head()).kind).toBe('closed')
 })
 

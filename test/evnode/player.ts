@@ -39,17 +39,6 @@ export async function dial(port: number): Promise<Duplex> {
   return socket
 }
 
-/** A port without a listener. */
-export async function closedPort(): Promise<number> {
-  const server = createServer()
-  server.listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  server.close()
-  await once(server, 'close')
-  return port
-}
-
 /** The bytes of a plain HTTP answer. */
 export function http(status: number, body: string): string {
   return `HTTP/1.1 ${status} Said\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`

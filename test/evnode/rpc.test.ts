@@ -3,8 +3,9 @@ import { Duplex, PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
+import { freePort } from '../free-ports.ts'
 import { fixture } from './fixture.ts'
-import { closedPort, dial, http, player } from './player.ts'
+import { dial, http, player } from './player.ts'
 import { wholeRpc } from './whole-rpc.ts'
 
 const patient = { timeoutMs: 20_000 }
@@ -134,7 +135,7 @@ test('health', async () => {
 })
 
 test('a closed port is a value, whether the stream fails to open or breaks at once', async () => {
-  const port = await closedPort()
+  const port = await freePort()
   const waited = wholeRpc(() => dial(port), patient)
   const lazy = wholeRpc(() => Promise.resolve(connect(port, '127.0.0.1')), patient)
   for (const rpc of [waited, lazy]) {

@@ -6,13 +6,14 @@ import ssh2 from 'ssh2'
 import { expect, onTestFinished, test } from 'vitest'
 import { freshKey } from '../../lab/plan.ts'
 import { startSshServer } from '../../lab/ssh-server.ts'
+import { freePort } from '../free-ports.ts'
 import { ownAddress } from './own-address.ts'
 
 /** A shell on its own host, which has reported that it runs. */
 async function shellOn(dir: string) {
   const [hostKey, operator] = [freshKey('host'), freshKey('operator')]
   const host = ownAddress()
-  const port = 22_022
+  const port = await freePort(host)
   const server = await startSshServer({
     host,
     port,

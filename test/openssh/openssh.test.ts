@@ -16,9 +16,10 @@ import { relay } from '../../src/remote/relay.ts'
 import type { Finished, Remote } from '../../src/remote/remote.ts'
 import { openSsh as openRemote, type SshLimits, type SshTarget } from '../../src/remote/ssh/ssh.ts'
 import { tunnelSessionsMax } from '../../src/remote/ssh/tunnel.ts'
+import { freePort } from '../free-ports.ts'
 import { nodeIn } from '../host/locally.ts'
 import { sleepers } from '../processes.ts'
-import { byOwnSsh, freePort, makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
+import { byOwnSsh, makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 /** Behaviour that only a real sshd has: its session limit, its refusal of signals, its own process groups. */
 describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(

@@ -1,10 +1,10 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SshTarget } from '../../src/remote/ssh/target.ts'
+import { freePort } from '../free-ports.ts'
 
 const binary = '/usr/sbin/sshd'
 
@@ -18,15 +18,6 @@ export interface OpenSsh {
   readonly hostKeyFile: string
   said(): string
   stop(): Promise<void>
-}
-
-export async function freePort(address = '127.0.0.1'): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, address, resolve))
-  const bound = server.address()
-  await new Promise((resolve) => server.close(resolve))
-  if (bound === null || typeof bound === 'string') throw new Error('no port')
-  return bound.port
 }
 
 export function makeKey(file: string, ...options: string[]): string {

@@ -10,7 +10,8 @@ import { expect, onTestFinished } from 'vitest'
 import { exchange } from '../../src/evnode/rpc/exchange.ts'
 import type { HostPort } from '../../src/runbook/words.ts'
 import type { Target } from '../../src/traffic/proxy-config.ts'
-import { freePorts, ownAddress } from '../lab/own-address.ts'
+import { freePort } from '../free-ports.ts'
+import { ownAddress } from '../lab/own-address.ts'
 import { haproxy, type ProxyKind, writeProxyFiles } from './proxy-files.ts'
 
 export const host = ownAddress()
@@ -29,7 +30,7 @@ export async function proxyFor(
 ) {
   const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
-  const [port = 0] = await freePorts(host, 1)
+  const port = await freePort(host)
   const { file, socket } = writeProxyFiles(dir, { host, port }, targets, kind)
   const limited = `${filesMax === undefined ? '' : `ulimit -n ${filesMax}; `}exec "$@"`
   const child = spawn('sh', ['-c', limited, 'sh', haproxy, '-W', '-db', '-q', '-f', file], {

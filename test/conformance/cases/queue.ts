@@ -2,14 +2,14 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { queuedTransactions } from '../../../src/chain/queue.ts'
 import { localStore } from '../../chain/local-store.ts'
-import { freePorts } from '../../lab/own-address.ts'
+import { freePort } from '../../free-ports.ts'
 import { type Place, singleFlags } from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 
-export const endpointOf = async ({ address }: Place) => `${address}:${(await freePorts(address, 1))[0]}`
+export const endpointOf = async ({ address }: Place) => `${address}:${await freePort(address)}`
 
 /** Posts numbered transactions as soon as the endpoint is open; returns the statuses. */
 export async function post(endpoint: string, name: string, count: number, value = 'v'): Promise<number[]> {

@@ -16,9 +16,9 @@ import { usualClient } from '../../../src/evnode/execution.ts'
 import { runLocal } from '../../../src/remote/local.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
 import { joinPools, poolRows } from '../../../src/steps/migrate/gates/join-pools.ts'
+import { freePort } from '../../free-ports.ts'
 import { locally, nodeIn, scratch } from '../../host/locally.ts'
 import { ClientProcess } from '../../lab/execution/client.ts'
-import { freePorts } from '../../lab/own-address.ts'
 import { recording } from '../../remote/recording.ts'
 
 const overHttp = ['--http.api', 'eth,admin']
@@ -38,7 +38,7 @@ const tunnel: Host['remote']['tunnel'] = ({ host, port }) =>
 async function scene(flags: Record<string, readonly string[]>) {
   const started = await Promise.all(
     Object.entries(flags).map(async ([name, more]) => {
-      const [port] = await freePorts('0.0.0.0', 1)
+      const port = await freePort('0.0.0.0')
       const client = await ClientProcess.started(scratch(), undefined, ['--port', String(port), ...more])
       onTestFinished(() => client.kill())
       const { ethUrl, engineUrl } = client

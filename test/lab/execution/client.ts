@@ -5,7 +5,8 @@ import { join, resolve } from 'node:path'
 import type { ExecutionClient } from '../../../src/evnode/execution.ts'
 import { isObject } from '../../../src/evnode/json.ts'
 import { engineToken, jwtSecretIn } from '../../../src/evnode/rpc/engine-token.ts'
-import { freePorts, ownAddress } from '../own-address.ts'
+import { freePorts } from '../../free-ports.ts'
+import { ownAddress } from '../own-address.ts'
 
 const main = resolve(import.meta.dirname, '..', '..', '..', 'dist', 'lab', 'execution', 'main.js')
 const patienceMs = 120_000

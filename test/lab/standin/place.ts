@@ -3,7 +3,8 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { peerIdOf } from '../../../src/evnode/peer-id.ts'
 import { wholeRpc } from '../../evnode/whole-rpc.ts'
-import { freePorts, ownAddress } from '../own-address.ts'
+import { freePorts } from '../../free-ports.ts'
+import { ownAddress } from '../own-address.ts'
 import { until } from './until.ts'
 
 /** The addresses of a test's node. */

@@ -14,6 +14,7 @@ import {
   readClientPeers,
   readSockets,
 } from '../../../src/traffic/talkers/ports.ts'
+import { freePort } from '../../free-ports.ts'
 
 /** Runs the real script with programs that answer for systemd and Docker. */
 async function socketsWith(programs: Readonly<Record<string, string>>) {
@@ -67,10 +68,7 @@ test("a node in a container is found by Docker's process, not the unit's", async
 })
 
 test("an execution client's peers are those at the port that its command line names", async () => {
-  const free = createServer().listen(0, '127.0.0.7')
-  await once(free, 'listening')
-  const p2p = (free.address() as AddressInfo).port
-  await once(free.close(), 'close')
+  const p2p = await freePort('127.0.0.7')
   const code = `const on = (port, then) => require('net').createServer().listen(port, '127.0.0.7', then)
 on(${p2p}, () => { const engine = on(0, () => console.log(engine.address().port)) })`
   const client = spawn(process.execPath, ['-e', code, '--', '--port', String(p2p)])

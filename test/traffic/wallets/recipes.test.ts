@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { blockBelow } from '../../documented.ts'
+import { freePort } from '../../free-ports.ts'
 import { scratch } from '../../host/locally.ts'
-import { freePorts } from '../../lab/own-address.ts'
 import { selfSigned } from '../../self-signed.ts'
 import { haproxy } from '../proxy-files.ts'
 import { host } from '../real-proxy.ts'
@@ -17,7 +17,7 @@ import { cluster, soon, times, who } from './members.ts'
 describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
   test('an HAProxy in front serves TLS, and limits the rate of an address', async () => {
     const { proxy } = await cluster()
-    const [dir, [port], { key, cert }] = [scratch(), await freePorts(host, 1), selfSigned('wallets.example')]
+    const [dir, port, { key, cert }] = [scratch(), await freePort(host), selfSigned('wallets.example')]
     writeFileSync(join(dir, 'wallets.pem'), cert + key)
     const config = blockBelow('wallets.md', '## TLS and rate limits', 'haproxy')
       .replace(':443', `${host}:${port}`)

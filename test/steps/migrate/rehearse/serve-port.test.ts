@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { sh } from '../../../../src/base/command.ts'
-import { freePort } from '../../../openssh/openssh.ts'
+import { freePort } from '../../../free-ports.ts'
 
 const hasSystemd = spawnSync('systemd-socket-activate', ['--version']).error === undefined
 
