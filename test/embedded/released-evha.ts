@@ -15,6 +15,7 @@ export const releases = {
   fifth: 'a11688f',
   sixth: 'b4c08e5',
   seventh: '914988f',
+  eighth: 'b515063',
 } as const
 
 /** False in a copy of the sources without the git history. */

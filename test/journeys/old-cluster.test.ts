@@ -73,6 +73,7 @@ journey(
   { setUps: Object.fromEntries(commits.map((one) => [one, madeBy(one)])) },
   (stage, commit) => {
     const hasProxies = commit !== releases.first && commit !== releases.second
+    const hasPolling = commit === releases.seventh || commit === releases.eighth
 
     stage("the release migrates the chain, and today's evha reads its report", async (hosts) => {
       const old = await byRelease(commit, hosts)
@@ -91,7 +92,7 @@ journey(
         expect(await onAll(hosts, invocation), 'a node has stopped').toEqual(nodes)
         await refusesStranger(hosts, '')
         let { findings } = await check(hosts)
-        expect(findings.some(({ id }) => id === 'da-subscribed')).toBe(commit !== releases.seventh)
+        expect(findings.some(({ id }) => id === 'da-subscribed')).toBe(!hasPolling)
         const restart = curesIn(findings).find((cure) => cure.includes('--config'))
         if (restart !== undefined) {
           await expectExit(unlisted(hosts), 0, wordsOf(restart), 'restart')
