@@ -60,6 +60,10 @@ const settings = [
     'Comma-separated list of addresses for DA submissions (used in round-robin)',
   ),
   flag('evnode.da.submit_options', 'string', 'DA submit options'),
+  flag('evnode.da.tx_signer.enabled', 'bool', 'the stand-in ignores it'),
+  flag('evnode.db_compactors', 'int', 'the stand-in ignores it'),
+  flag('evnode.db_value_threshold', 'int', 'the stand-in ignores it'),
+  flag('evnode.p2p.announce_addresses', 'string', 'the stand-in ignores it'),
   flag('evnode.db_path', 'string', 'path for node database (default "data")'),
   flag(
     'evnode.instrumentation.max_open_connections',

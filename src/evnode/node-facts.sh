@@ -9,4 +9,4 @@ memtable_suffix=mem
 # How a node's flags start in `start --help`.
 flags_begin=--evnode.
 # askedFlags in version.ts
-asked_flags='evnode.raft.election_timeout evnode.raft.snapshot_threshold evnode.node.promotable'
+asked_flags='evnode.raft.election_timeout evnode.raft.snapshot_threshold evnode.node.promotable evnode.da.tx_signer.enabled evnode.p2p.announce_addresses evnode.db_compactors evnode.db_value_threshold'

@@ -85,6 +85,8 @@ export interface SeenSingle extends SeenChain {
   readonly binarySha256: string
   /** The output of its `version`; absent in older journals. */
   readonly version?: string
+  /** The flags that tell its age; absent in older journals. */
+  readonly knownFlags?: readonly string[] | null
   readonly genesisSha256: string
   readonly dataBytes: number
   /** Digests of the files that abort must find unchanged on the source. */

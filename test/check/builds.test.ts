@@ -1,5 +1,6 @@
 // What check says of the members' builds.
 import { expect, test } from 'vitest'
+import { askedFlags } from '../../src/evnode/version.ts'
 import { type Changes, foundWith, on } from './snapshot.ts'
 
 const noRecord = { 'settings.provedBuilds': [] }
@@ -14,7 +15,12 @@ test.each<[string, readonly Changes[], readonly string[]]>([
   ],
   ['a new member without the record', [on(1, noRecord)], []],
   ['no guard to try', [on('*', { ...noRecord, 'settings.guard.silentMs': null })], []],
-  ['the tested release', [release('v1.2.3-1-g74eccbac')], []],
-  ['the next release', [release('v1.2.4')], ['warns binary-untested every node']],
+  ['the tested release', [release('v1.6.0-1-g74eccbac')], []],
+  ['the next release', [release('v1.6.1')], ['warns binary-untested every node']],
+  [
+    'an old release without a stamp',
+    [on('*', { 'settings.binary.knownFlags': askedFlags.slice(0, 3) })],
+    ['warns binary-old every node'],
+  ],
   ['a much later one', [release('v1.10.0')], ['warns binary-untested every node']],
 ])('%s', (_name, changes, found) => expect(foundWith(...changes)).toEqual(found))

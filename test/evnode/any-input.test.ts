@@ -246,8 +246,8 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     (text) => [clientNeeds(text.split(' ')), ownClientWords(text.split(' '), newClient)],
     'node --chain /g.json --metrics 0.0.0.0:9001 --ws.addr=10.0.0.1 --nat extip:1.2.3.4',
   ],
-  ['versionInWords', versionInWords, 'evolve version: v1.1.3'],
-  ['newerThanTested', newerThanTested, 'evolve version: v1.1.3'],
+  ['versionInWords', (version) => versionInWords({ version, knownFlags: null }), 'evolve version: v1.1.3'],
+  ['newerThanTested', (version) => newerThanTested({ version, knownFlags: null }), 'evolve version: v1.1.3'],
   ['counterIn', (text) => counterIn({ value: text }), 'AQAAAAAAAAA='],
   ['daStartEnvironment', daStartEnvironment, '/var/lib/evha/da'],
   [
@@ -560,7 +560,6 @@ const within: Readonly<Record<string, string>> = {
   crc32c: 'readTableList',
   daStartFile: 'daStartEnvironment',
   knownFaults: 'versionProblem',
-  releaseOf: 'versionInWords',
   withoutKeeper: 'hasKeeper',
   dangerousNames: 'unitProblems',
   isObject: 'stateIn',

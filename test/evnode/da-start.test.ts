@@ -9,7 +9,6 @@ import { textBody } from '../../lab/standin/rpc/http.ts'
 import { keeperFile } from '../../src/chain/da/start-height.ts'
 import { hasKeeper, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { nodeCommand, parseUnit } from '../../src/evnode/unit/unit.ts'
-import { versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { nodeIn } from '../host/locally.ts'
 import { withDir } from '../lab/standin/scratch-dir.ts'
 
@@ -73,12 +72,3 @@ test('the keeper writes a DA height only when the member has included every bloc
     }
     await once(keeper, 'exit')
   }))
-
-test('a version is told with its known faults, or as unknown', () => {
-  expect(versionProblem('evolve version: v1.1.3')?.why).toMatch(
-    /^without a WebSocket to DA.*v1\.1\.4\); P2P fails.*v1\.2\.3\)$/,
-  )
-  expect(versionInWords('evolve version: v1.2.3')).toMatch(/^v1\.2\.3, .*: none$/)
-  for (const said of ['git SHA not set', 'evm version: v1.0.0'])
-    expect(versionInWords(said)).toMatch(/^unknown/)
-})

@@ -2,7 +2,7 @@ import type { NodeConfig } from '../../evnode/config/config.ts'
 import { type ConfigProblem, configProblems } from '../../evnode/config/problems.ts'
 import { dataDirName, homeFiles } from '../../evnode/home.ts'
 import { immutableSuffix, valueLogSuffix } from '../../evnode/store/store.ts'
-import { binaryProblem, knownVersion, newerThanTested, upgradeCure } from '../../evnode/version.ts'
+import { type Build, binaryProblem, newerThanTested, upgradeCure } from '../../evnode/version.ts'
 import { lockDir } from '../../host/files/tree.ts'
 import { listedFilesMax } from '../../host/listing/manifest.ts'
 import { enableUnit, type UnitState } from '../../host/systemd/systemd.ts'
@@ -133,13 +133,13 @@ export function versionFindings(
   upgrade = `install it as ${spec.binary}`,
 ): Finding[] {
   const problem = binaryProblem(binaryVersion, knownFlags)
-  if (problem === null) return newerFindings(spec, binaryVersion)
+  if (problem === null) return newerFindings(spec, { version: binaryVersion, knownFlags })
   const cure = problem.cure === upgradeCure ? `${upgradeCure}; ${upgrade}` : problem.cure
   return [fromProblem(spec, { ...problem, cure }, `${spec.binary} version: ${binaryVersion.slice(0, 80)}`)]
 }
 
-export function newerFindings({ name }: NodeSpec, version: string): Finding[] {
-  const what = newerThanTested(version)
+export function newerFindings({ name }: NodeSpec, build: Build): Finding[] {
+  const what = newerThanTested(build)
   if (what === null) return []
   return [
     warns(
@@ -147,8 +147,8 @@ export function newerFindings({ name }: NodeSpec, version: string): Finding[] {
       name,
       what,
       "evha and its guard read the node's store, Raft log and messages, which a release may change",
-      `use ev-node ${knownVersion}, or a newer evha. To keep this build, try it on staging hosts first`,
-      `its \`version\`: ${version.slice(0, 80)}`,
+      'update evha, if there is a newer one; otherwise try this build on staging hosts first',
+      `its \`version\`: ${build.version.slice(0, 80)}`,
     ),
   ]
 }

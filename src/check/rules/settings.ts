@@ -12,7 +12,7 @@ import {
   skewMaxMs,
   timingFor,
 } from '../../evnode/config/timing.ts'
-import { canPoll, knownFaults, knownVersion } from '../../evnode/version.ts'
+import { canPoll, knownFaults, knownVersion, upgradeCure } from '../../evnode/version.ts'
 import { provedDir } from '../../host/guard/proved-builds.ts'
 import { blocks, everyNode, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
@@ -41,7 +41,7 @@ export const settingsRules: readonly Rule[] = [
       ...otherBinaries(members),
       ...onceForAll(members, shortLog),
       ...onceForAll(members, oldRelease),
-      ...onceForAll(members, ({ spec, binary }) => newerFindings(spec, binary.version)),
+      ...onceForAll(members, ({ spec, binary }) => newerFindings(spec, binary)),
       ...onceForAll(members, (one) => unprovedBuild(one, members)),
     ]
   }),
@@ -114,9 +114,9 @@ function otherBinaries(members: readonly MemberSettings[]): Finding[] {
 }
 
 function oldRelease({ spec, binary }: MemberSettings): Finding[] {
-  const found = knownFaults(binary.version)
+  const found = knownFaults(binary)
   if (found === null) return []
-  const cure = '`evha restart RUNBOOK --binary FILE` updates the members one after the other'
+  const cure = `${upgradeCure}; \`evha restart RUNBOOK --binary FILE\` updates the members one after the other`
   return [
     warns(
       'binary-old',

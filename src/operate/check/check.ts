@@ -272,7 +272,7 @@ function told(
       roundTripInWords(facts.pace?.rttMaxMs === undefined ? facts.rttMaxMs : Math.round(facts.pace.rttMaxMs)),
     ],
     ['binary', `${facts.binarySha256.slice(0, 12)}…${facts.standIn ? ' (stand-in)' : ''}`],
-    ['version', versionInWords(facts.version ?? '')],
+    ['version', versionInWords({ version: facts.version ?? '', knownFlags: facts.knownFlags ?? null })],
     ...(daPlaces.length < runbook.nodes.length ? [] : lossRows(runbook, daPlaces, fullNodesOn)),
   ]
 }

@@ -71,7 +71,7 @@ export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Ver
       ...(ifKnown(snapshot.onDa)?.isShared === true ? [['DA namespace', sharedNamespace] as const] : []),
       ...daRows(snapshot),
       ['compared', comparedInWords(snapshot)],
-      ...[...new Set(settings.map(({ binary }) => versionInWords(binary.version)))].map(
+      ...[...new Set(settings.map(({ binary }) => versionInWords(binary)))].map(
         (one) => ['version', one] as const,
       ),
       ['Raft log reaches back', reaches.length === 0 ? 'not known' : duration(Math.min(...reaches))],

@@ -19,7 +19,7 @@ const healthy: Survey = {
   limitedTools: [],
   gnuTar: true,
   binarySha256: 'aa',
-  binaryVersion: 'evolve version: v1.2.3 evolve git sha: 74eccba',
+  binaryVersion: 'evolve version: v1.6.0 evolve git sha: ee4b8c8',
   knownFlags: null,
   unitThere: true,
   configThere: true,

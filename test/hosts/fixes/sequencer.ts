@@ -131,7 +131,7 @@ const otherKey: Fault = {
 const oldBinary = (body: string, says: RegExp): Fault => ({
   breaks: covers('node-1', binary, body),
   says,
-  fix: ['get ev-node v1.2.3; evha restart', source(`umount ${binary}`)],
+  fix: ['get ev-node v1.6.0; evha restart', source(`umount ${binary}`)],
 })
 
 export const sequencerRounds: Readonly<Record<string, readonly Fault[]>> = {

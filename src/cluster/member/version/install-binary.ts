@@ -48,7 +48,7 @@ export function refuseUnfit(
   what: 'binary' | 'image',
 ): void {
   if (context.dryRun) return
-  const newer = newerThanTested(version)
+  const newer = newerThanTested({ version, knownFlags })
   if (newer !== null) context.tell(`${host.spec.name}: ${newer}`)
   const problem = binaryProblem(version, knownFlags)
   if (knownFlags === null || problem?.blocks === true)

@@ -17,6 +17,7 @@ export function factsOfFiles(files: SourceFiles, config: NodeConfig, survey: Sur
     settingsSha256: settingsDigest(config),
     binarySha256: survey.binarySha256,
     version: survey.binaryVersion.slice(0, 200),
+    knownFlags: survey.knownFlags,
     genesisSha256: survey.genesisSha256,
     dataBytes: survey.dataBytes,
     sourceConfigSha256: sha256(files.configText),
