@@ -76,7 +76,7 @@ const releases: readonly Release[] = [
 ]
 
 /** The flags that evha looks for in `start --help`. */
-export const askedFlags: readonly string[] = [...neededFlags, ...releases.flatMap(({ flag }) => flag ?? [])]
+export const askedFlags = [...neededFlags, ...releases.flatMap(({ flag }) => flag ?? [])]
 
 /** Reads the output of `version`: `evolve version: v1.2.3`, or an error that no version is set. */
 export function readVersion(said: string): BinaryVersion {
