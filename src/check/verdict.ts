@@ -6,7 +6,7 @@ import { sameChain, sameOnDa } from './rules/chains.ts'
 import { daRules } from './rules/da.ts'
 import { guardRules } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
-import { sameMembers, strangerFindings } from './rules/membership.ts'
+import { behindDisagreement, sameMembers, strangerFindings } from './rules/membership.ts'
 import { movesLead, outcomeRules, restoresFiles } from './rules/outcomes.ts'
 import { behindOversized, oversizedRules } from './rules/oversized.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
@@ -95,7 +95,7 @@ function verdictOf<S extends ChainSnapshot>(
         else if (!same.rules.includes(rule)) same.rules.push(rule)
       }
     }
-  const found = behindOversized(withCauses([...judged, ...more], roster))
+  const found = behindOversized(withCauses(behindDisagreement([...judged, ...more]), roster))
   const isBlocked = found.some(({ level }) => level === 'blocks')
   const hasTask = found.some(({ level, id }) => level === 'blocks' && id !== 'member-waits')
   const findings = [...found, ...unchecked.map((one) => notChecked(one, hasTask))]
@@ -167,11 +167,11 @@ const order: readonly (Finding['id'] | 'restores files' | 'moves the lead' | 'an
   'signs-alone',
   'chain-forked',
   'chain-gone-back',
+  'members-unlisted',
+  'not-a-member',
   ...hostCauses,
   'block-too-large',
   'restores files',
-  'not-a-member',
-  'members-unlisted',
   'da-token-expired',
   'da-unreachable',
   'client-rules-differ',

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { membershipFindings } from '../../src/check/rules/membership.ts'
+import { judge } from '../../src/check/verdict.ts'
 import { membersInSnapshots } from '../../src/evnode/store/raft-members.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
+import { blocks } from '../../src/step/finding.ts'
+import { is, on, snapshotWith } from './snapshot.ts'
 
 const member = (k: number) => `node-${k}@10.0.0.${k}:5001`
 const runbook = {
@@ -46,4 +49,24 @@ test('the newest complete snapshot names the members', () => {
   const text = [meta(10_000, 3, 1), meta(9_000, 1, 2), meta(11_000, 4).slice(0, 30), ''].join('\n')
   expect(membersInSnapshots(text)).toEqual([member(1), member(3)])
   expect(membersInSnapshots('')).toEqual([])
+})
+
+const drift = blocks('route-not-installed', 'node-2', 'its proxy differs', '', 'evha check RUNBOOK --fix', '')
+const withDrift = { route: { value: [{ ...drift, fix: { commands: [['true']], undo: '' } }] } }
+const [second, third, fourth] = [2, 3, 4].map((k) => `node-${k}@127.0.0.1${k}:27579`)
+
+test.each([
+  ['names it', { value: [second, third, fourth] }],
+  ['cannot be read', { unknown: 'no answer' }],
+])('an outdated runbook takes no member out of the proxy, when the Raft state %s', (_, raftMembers) => {
+  expect(judge(snapshotWith(withDrift)).cause?.id).toBe('route-not-installed')
+  const { findings } = judge(
+    snapshotWith(
+      withDrift,
+      is(1, 'stopped'),
+      on('*', { raftMembers, 'settings.config.raft.peers': [second, third, fourth] }),
+    ),
+  )
+  const blockers = findings.filter(({ level }) => level === 'blocks')
+  expect(blockers.map(({ id }) => id)).toEqual(['members-unlisted', 'not-a-member'])
 })

@@ -1,12 +1,12 @@
 import { type FoundCluster, findCluster } from '../../cluster/found.ts'
-import { type MemberStatus, probeMembers } from '../../cluster/members.ts'
+import { isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
 import { membersInRaftState } from '../../cluster/raft-state.ts'
 import { eventsIn } from '../../host/systemd/log.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { orNull } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
 import { raftLinkFindings } from '../preflight/links.ts'
-import { membershipFindings, type Named } from '../rules/membership.ts'
+import { disagreements, membershipFindings, type Named } from '../rules/membership.ts'
 
 /** Leaves out the nodes whose Raft state cannot be read. */
 export async function readMembership(
@@ -32,7 +32,10 @@ export const raftMembersOf = async (context: CommonContext, host: Host, unit: Me
  * of other members, or of one that an election would leave out.
  */
 export async function findVotingCluster(context: NodesContext): Promise<FoundCluster> {
-  // The ports come first: `findCluster` would send a member behind a closed one to a repair, which refuses it.
+  // With an outdated runbook every other refusal would be about a node that has left.
+  const running = (await probeMembers(context, context.nodes)).filter(isIn)
+  refuseBlocked(disagreements(context.runbook, await readMembership(context, running)), true)
+  // The ports come next: `findCluster` would send a member behind a closed one to a repair, which refuses it.
   refuseBlocked(await raftLinkFindings(context, context.nodes), true)
   const found = await findCluster(context)
   const named = await readMembership(context, await probeMembers(context, context.nodes))

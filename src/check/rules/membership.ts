@@ -19,29 +19,68 @@ export function strangerFindings({ nodes }: Snapshot, { seats, voting }: Roster)
     if (!members.includes(idOf(node))) continue
     return seats
       .filter((seat) => !voting.includes(seat) && !members.includes(idOf(seat)))
-      .map(({ spec }) =>
-        blocks(
-          'not-a-member',
-          spec.name,
-          'the runbook lists this node, but it is not a member of the cluster',
-          'the members do not count its vote; do not start it',
-          '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
-          `${node.spec.name} lists ${members.join(', ')}`,
-        ),
-      )
+      .map(({ spec }) => notAMember(spec.name, { by: node.spec.name, members }, { nodes: specsOf(nodes) }))
   }
   return []
 }
 
-export const sameMembers = ofCluster("the members' Raft state", 'canBlock', ({ nodes }, { seats }) =>
-  membershipFindings(
-    { nodes: nodes.map(({ spec }) => spec) },
-    nodes.flatMap(({ spec, raftMembers: named }, k) => {
-      const members = seats[k]?.is === 'in' ? known(named) : (ifKnown(named) ?? [])
+const specsOf = (nodes: Snapshot['nodes']) => nodes.map(({ spec }) => spec)
+
+const notAMember = (name: string, named: Named, runbook: Listed): Finding =>
+  blocks(
+    'not-a-member',
+    name,
+    'the runbook lists this node, but it is not a member of the cluster',
+    'the members do not count its vote; do not start it',
+    unlistedMembers(runbook, [named]).length > 0
+      ? cureOfUnlisted(unlistedMembers(runbook, [named]))
+      : '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
+    `${named.by} lists ${named.members.join(', ')}`,
+  )
+
+/** An outdated runbook is likelier than a wish to remove a member, and one of these may be the leader. */
+export const cureOfUnlisted = (unlisted: readonly string[]): string =>
+  `use the runbook that the cluster was last changed with, or write these members into the runbook. Only if you mean to remove ${unlisted.map((one) => one.split('@')[0]).join(' and ')} from the cluster: \`evha replace RUNBOOK\``
+
+/** The hosts and the runbook disagree about the members. */
+export const isDisagreement = ({ id }: Finding): boolean => id === 'members-unlisted' || id === 'not-a-member'
+
+/** Their fixes write the runbook's members into proxies, packet filters and execution clients. */
+const fromMemberList: readonly Finding['id'][] = [
+  'route-not-installed',
+  'proxy-retired',
+  'member-ports',
+  'mesh-gap',
+  'mesh-not-kept',
+]
+
+/** Puts a disagreement first, and drops the findings that then measure the hosts by a wrong list. */
+export function behindDisagreement(findings: readonly Finding[]): readonly Finding[] {
+  if (!findings.some(isDisagreement)) return findings
+  const others = findings.filter((one) => !isDisagreement(one) && !fromMemberList.includes(one.id))
+  return [...findings.filter(isDisagreement), ...others]
+}
+
+export const sameMembers = ofCluster("the members' Raft state", 'canBlock', ({ nodes }, { seats }) => {
+  const listed = { nodes: specsOf(nodes) }
+  const voting = nodes.filter((_, k) => seats[k]?.is === 'in')
+  const found = membershipFindings(
+    listed,
+    nodes.flatMap(({ spec, raftMembers: named }) => {
+      const members = ifKnown(named) ?? []
       return members.length === 0 ? [] : [{ by: spec.name, members }]
     }),
-  ),
-)
+  )
+  if (found.some(isDisagreement)) return found
+  // A Raft state that cannot be read must not hide an outdated runbook.
+  const configured = voting.flatMap(({ spec, settings, raftMembers: named }) => {
+    const raft = ifKnown(settings)?.config.raft
+    return raft === undefined || ifKnown(named)?.length ? [] : [{ by: spec.name, members: membersIn(raft) }]
+  })
+  const unlisted = configured.length < voting.length ? [] : unlistedFindings(listed, configured)
+  if (unlisted.length === 0) for (const node of voting) known(node.raftMembers)
+  return [...found, ...unlisted]
+})
 
 /** The members that one node's Raft directory names. evnode.yaml only counts for a new directory (node.md: Raft directory). */
 export interface Named {
@@ -70,7 +109,6 @@ export function unlistedMembers(runbook: Listed, named: readonly Named[]): strin
 export function membershipFindings(runbook: Listed, named: readonly Named[]): Finding[] {
   const usual = usualIn(named)
   if (usual === undefined) return []
-  const unlisted = unlistedMembers(runbook, named)
   const odd = named
     .filter((one) => !agree(one, usual))
     .map(({ by, members }) =>
@@ -83,16 +121,32 @@ export function membershipFindings(runbook: Listed, named: readonly Named[]): Fi
         `${members.join(', ')} here, ${usual.members.join(', ')} on ${usual.by}`,
       ),
     )
-  if (unlisted.length === 0) return odd
+  return [...unlistedFindings(runbook, named), ...odd]
+}
+
+function unlistedFindings(runbook: Listed, named: readonly Named[]): Finding[] {
+  const [usual, unlisted] = [usualIn(named), unlistedMembers(runbook, named)]
+  if (usual === undefined || unlisted.length === 0) return []
   return [
-    ...odd,
     blocks(
       'members-unlisted',
       everyNode,
       `the cluster has members that the runbook does not name: ${unlisted.join(', ')}`,
-      'evha would count the majority wrongly',
-      'write these members into the runbook; or `evha replace RUNBOOK` changes the cluster to match the runbook',
-      `the Raft state of ${usual.by} names ${usual.members.join(', ')}`,
+      'evha would count the majority wrongly, and would shut those members out of the proxies',
+      cureOfUnlisted(unlisted),
+      `${usual.by} lists ${usual.members.join(', ')}`,
     ),
+  ]
+}
+
+/** Where the runbook differs from the list that most of these nodes have. */
+export function disagreements(runbook: Listed, named: readonly Named[]): Finding[] {
+  const usual = usualIn(named)
+  const listed = raftMembers(runbook)
+  if (usual === undefined || !listed.some((one) => usual.members.includes(one))) return []
+  const strangers = runbook.nodes.filter((_, k) => !usual.members.includes(listed[k] ?? ''))
+  return [
+    ...unlistedFindings(runbook, named),
+    ...strangers.map(({ name }) => notAMember(name, usual, runbook)),
   ]
 }

@@ -3,6 +3,7 @@ import { rethrowUnless } from '../../base/errors.ts'
 import { outdated } from '../../base/release.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { isHealing, standingAfterFix } from '../../check/cures.ts'
+import { isDisagreement } from '../../check/rules/membership.ts'
 import { restoresFiles } from '../../check/rules/outcomes.ts'
 import { renderRedacted } from '../../remote/render.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -94,7 +95,9 @@ async function fixRound(
       if (!applies) return { report, planned, done: null }
       const done: DoneFix[] = []
       for (const { apply, ...listed } of all) done.push({ ...listed, failed: (await apply())?.why ?? null })
-      if (done.every(({ failed }) => failed === null)) await orNull(context, () => noteProxies(context))
+      const isCurrent = !report.findings.some(isDisagreement)
+      if (isCurrent && done.every(({ failed }) => failed === null))
+        await orNull(context, () => noteProxies(context))
       return { report, planned, done }
     },
     stateDir,

@@ -1,6 +1,7 @@
 import { blocked } from '../../base/errors.ts'
 import { refuseOversized } from '../../chain/da/oversized.ts'
-import { votersIn } from '../../check/rules/settings.ts'
+import { disagreements } from '../../check/rules/membership.ts'
+import { membersIn, votersIn } from '../../check/rules/settings.ts'
 import { findCluster, pointless } from '../../cluster/found.ts'
 import { isIn, probeMember, probeMembers } from '../../cluster/members.ts'
 import { findClientPlace } from '../../evm/client-service.ts'
@@ -16,6 +17,7 @@ import { passphraseFileOf } from '../../host/service-user.ts'
 import { configOn, readNodeFiles, readUnitOf } from '../../host/systemd/started-node.ts'
 import { configPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../../step/step.ts'
 import { examine } from './examine.ts'
@@ -129,11 +131,13 @@ async function asOthersHave(context: RepairContext): Promise<OwnUnit> {
 async function refuseOtherMembers(context: RepairContext, good: Host | undefined): Promise<void> {
   if (good === undefined) return
   const wanted = raftMembers(context.runbook).sort().join(', ')
-  const voters = votersIn((await configOn(context, good)).raft)
+  const { raft } = await configOn(context, good)
+  const voters = votersIn(raft)
   if (voters === wanted) return
+  refuseBlocked(disagreements(context.runbook, [{ by: good.spec.name, members: membersIn(raft) }]), true)
   throw blocked(
     `${good.spec.name} runs with the members ${voters}, but the runbook has ${wanted}`,
-    '`evha replace RUNBOOK` gives the cluster the members of the runbook; to keep the current members, write names, addresses and Raft ports into the runbook as raft.peers has them',
+    'write names, addresses and Raft ports into the runbook as raft.peers has them',
   )
 }
 

@@ -1,11 +1,12 @@
 import { blocked } from '../../base/errors.ts'
 import { quorumOf } from '../../base/quorum.ts'
+import { isIn, probeMembers } from '../../cluster/members.ts'
 import { isOpen } from '../../host/links.ts'
 import { raftMembers } from '../../host/members.ts'
 import { tellProxies } from '../../traffic/proxies.ts'
 import { askProxy } from '../../traffic/proxy-socket.ts'
 import type { Change } from './facts.ts'
-import type { ReplaceContext } from './switch/sides.ts'
+import { named, type ReplaceContext } from './switch/sides.ts'
 
 /**
  * The members that stay, come and leave. Throws EvhaError 'blocked' for a change that is impossible in one run.
@@ -62,7 +63,7 @@ export function refuseSameName({ comes, leaves }: Change, moved: Readonly<Record
  * evha cannot reach a leaving member. While it runs it may lead and sign a block that the others never get, and they
  * would sign that height again.
  */
-export async function refuseLeaversUp(context: ReplaceContext, { leaves }: Change): Promise<void> {
+export async function refuseLeaversUp(context: ReplaceContext, { stays, leaves }: Change): Promise<void> {
   const { source } = context
   const up: { name: string; host: string }[] = []
   for (const one of leaves) {
@@ -79,8 +80,16 @@ export async function refuseLeaversUp(context: ReplaceContext, { leaves }: Chang
     leader === undefined || context.runbook.traffic.route?.forWallets
       ? ''
       : `${leader.name} is the leader and holds users' transactions: \`evha restart --node ${leader.name}\` with the old runbook hands the leadership over without losing any. Once it is a follower, `
+  const staying = await probeMembers(context, named(context, stays))
+  const leads = staying.find(({ isLeader }) => isLeader)?.host.spec.name ?? leader?.name
+  const lead =
+    leads !== undefined
+      ? `. ${leads} leads`
+      : staying.every(isIn)
+        ? `. No member that stays leads, so the leader would probably leave`
+        : ''
   throw blocked(
-    `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'is being removed but still runs: it' : 'are being removed but still run: they'} may sign a block that the other members never get`,
-    `${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type the command again`,
+    `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'is being removed but still runs: it' : 'are being removed but still run: they'} may sign a block that the other members never get${lead}`,
+    `if you did not mean that, this runbook is outdated: use the current one. Otherwise, ${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type the command again`,
   )
 }

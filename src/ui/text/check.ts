@@ -1,4 +1,5 @@
 import { lossLabel } from '../../check/host-loss.ts'
+import { isDisagreement } from '../../check/rules/membership.ts'
 import { outcomeIds } from '../../check/rules/outcomes.ts'
 import type { CheckReport, Finding } from '../../run/api.ts'
 import { twoColumns, wrap } from '../columns.ts'
@@ -55,9 +56,11 @@ export function checkText(
   return `${lines.join('\n')}\n`
 }
 
-/** What users do not get comes before all that may explain it. */
+/** What users do not get comes before all that may explain it. Only an outdated runbook comes earlier. */
 function outcomeLines({ findings, isCluster }: CheckReport, width: number, palette: Palette): string[] {
-  const bad = findings.filter(({ id, level }) => isCluster && level === 'blocks' && outcomeIds.includes(id))
+  const bad = findings.filter(
+    (one) => isDisagreement(one) || (isCluster && one.level === 'blocks' && outcomeIds.includes(one.id)),
+  )
   const rows = bad.map(({ host, what }) => ['BAD', printable(`${host}: ${what}`)] as const)
   return rows.length === 0 ? [] : [...twoColumns(rows, width, '  ', palette.bad), '']
 }

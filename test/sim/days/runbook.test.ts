@@ -163,3 +163,38 @@ day(
     expect([today.isUp('node-1'), today.isUp('node-2')]).toEqual([true, true])
   },
 )
+
+day(
+  'with the runbook from before a replacement, every command says so first',
+  { hosts: 5 },
+  async (today) => {
+    today.names(1, 3, 4)
+    await today.migrated()
+    await today.runOnHost('node-4', `systemctl disable ${unit}; systemctl stop ${unit}`)
+    today.names(1, 2, 3)
+    await today.expectExit(0, `replace RUNBOOK ${confirm('replace')}`)
+    // node-3 falls behind, so only node-2 can follow node-1 as the leader.
+    for (const step of ['node-3 stop', 'node-1 stop', 'node-3 start', 'node-1 start']) {
+      const [name = '', verb] = step.split(' ')
+      await today.runOnHost(name, `systemctl ${verb} ${unit}`)
+      await today.wait(10_000)
+    }
+    today.names(1, 3, 4)
+    const unlisted = 'the cluster has members that the runbook does not name: node-2@'
+    const { cause, findings } = await today.check(3)
+    expect([cause, findings[0]]).toMatchObject([{ id: 'members-unlisted' }, { id: 'members-unlisted' }])
+    expect(cause?.cure).toMatch(/^use the runbook .* Only if you mean to remove node-2 /)
+    expect((await today.expectExit(3, 'check RUNBOOK')).said).toMatch(`BAD every node: ${unlisted}`)
+    for (const line of [
+      'check RUNBOOK --fix --yes',
+      'restart RUNBOOK',
+      'drill RUNBOOK',
+      'repair RUNBOOK node-4',
+    ])
+      expect((await today.expectExit(3, line)).said, line).toContain(unlisted)
+    expect((await today.expectExit(3, 'replace RUNBOOK')).said).toMatch(
+      /node-2 is being removed .* the leader would probably leave.* this runbook is outdated/,
+    )
+    expect(today.writer).toBe('node-2')
+  },
+)
