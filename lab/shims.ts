@@ -4,8 +4,8 @@ import { quote } from '../src/base/quote.ts'
 import { hostEnvironment, hostFiles, type LabHost } from './layout.ts'
 import { applicationOf, type LabPlan } from './plan.ts'
 import { shimBody } from './shim-calls.ts'
-import { versionText } from './standin/command-line.ts'
-import { usageText } from './standin/flag-specs.ts'
+import { type Program, usageText } from './standin/flag-specs.ts'
+import { releaseIn, versionText } from './standin/release.ts'
 
 /** Answered by the lab's process. */
 const asked = ['systemctl', 'journalctl', 'systemd-id128'] as const
@@ -41,7 +41,7 @@ export function writeShims(
   write(
     app,
     nodeBinary === undefined
-      ? `${answered(app)}\nexec ${node} ${quote(program)} "$@"`
+      ? `${answered({ app, release: releaseIn(process.env) })}\nexec ${node} ${quote(program)} "$@"`
       : `${networkOfItsOwn(nodeBinary)}\nexec ${quote(nodeBinary)} "$@"`,
   )
   const client =
@@ -62,12 +62,15 @@ export function writeShims(
 
 /**
  * Every look at a host asks the binary these two questions, and starting Node.js for each would take longer than the
- * rest of the inspection.
+ * rest of the inspection. A program in front of this one may name another release, as a new build.
  */
-const answered = (app: 'testapp' | 'evm') => `case "$*" in
-  version) printf %s ${quote(versionText)}; exit ;;
-  'start --help') printf %s ${quote(usageText('start', app))}; exit ;;
-esac`
+const answered = (program: Program) => `if [ -z "\${EVHA_STANDIN_RELEASE:-}" ]; then
+  export EVHA_STANDIN_RELEASE=${quote(process.env['EVHA_STANDIN_RELEASE'] ?? '')}
+  case "$*" in
+    version) printf %s ${quote(versionText(program.release))}; exit ;;
+    'start --help') printf %s ${quote(usageText('start', program))}; exit ;;
+  esac
+fi`
 
 /**
  * All hosts of the lab share one network. In a private network of systemd, a stand-in connects to nothing. A real node

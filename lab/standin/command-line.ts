@@ -1,25 +1,24 @@
-import { knownVersion } from '../../src/evnode/version.ts'
 import type { App } from './app.ts'
-import { standinEnvironment } from './environment.ts'
+import { type StandinEnvironment, standinEnvironment } from './environment.ts'
 import { NodeFailure, NodePanic, textOf } from './failure.ts'
 import { usageText } from './flag-specs.ts'
 import { type Flags, parseFlags } from './flags.ts'
 import { init } from './init.ts'
 import { netInfo } from './net-info.ts'
+import { versionText } from './release.ts'
 import { rollback } from './rollback.ts'
 import { start } from './start.ts'
+import { withVariables } from './variables.ts'
 
-export const versionText = `stand-in for ev-node ${knownVersion}, made for the lab of evha: not the real node\n`
-
-type Command = (flags: Flags, app: App) => Promise<void> | void
+type Command = (flags: Flags, environment: StandinEnvironment) => Promise<void> | void
 
 const commands: Readonly<Record<string, Command>> = {
   init,
-  start: (flags, app) => start(flags, standinEnvironment(process.env, app)),
-  rollback: (flags, app) => rollback(flags, standinEnvironment(process.env, app)),
-  'net-info': (flags, app) => netInfo(flags, standinEnvironment(process.env, app)),
-  version: () => {
-    process.stdout.write(versionText)
+  start,
+  rollback,
+  'net-info': netInfo,
+  version: (_, { release }) => {
+    process.stdout.write(versionText(release))
   },
 }
 const aliases: Readonly<Record<string, string>> = { run: 'start', node: 'start' }
@@ -38,10 +37,11 @@ export async function commandLine(app: App, [word = '', ...rest]: readonly strin
     )
     return 1
   }
+  const environment = standinEnvironment(process.env, app)
   try {
-    const flags = parseFlags(rest, command, app)
-    if (flags.help) process.stdout.write(usageText(command, app))
-    else await action(flags, app)
+    const flags = parseFlags(rest, command, environment)
+    if (flags.help) process.stdout.write(usageText(command, environment))
+    else await action(command === 'version' ? flags : withVariables(flags, command, environment), environment)
     return 0
   } catch (thrown) {
     if (thrown instanceof NodePanic) {
@@ -50,7 +50,7 @@ export async function commandLine(app: App, [word = '', ...rest]: readonly strin
     }
     const text = textOf(thrown)
     const detail = thrown instanceof NodeFailure ? '' : `${thrown instanceof Error ? thrown.stack : ''}\n`
-    process.stderr.write(`${detail}Error: ${text}\n${usageText(command, app)}\n${text}\n`)
+    process.stderr.write(`${detail}Error: ${text}\n${usageText(command, environment)}\n${text}\n`)
     return 1
   }
 }

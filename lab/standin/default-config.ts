@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto'
+import type { Change, Release } from './release.ts'
 
 const letters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
 
@@ -7,10 +8,21 @@ export function randomNamespace(): string {
   return Array.from({ length: 10 }, () => letters.charAt(randomInt(letters.length))).join('')
 }
 
+const txSigner = `  tx_signer:
+    enabled: false
+    grpc_address: ""
+    grpc_auth_token: ""
+    grpc_tls: true
+    keyring_dir: keys
+    keyring_backend: file
+    key_name: ""
+    passphrase_file: ""`
+
 /** The evnode.yaml from `init` with its comments, as recorded from the real node. */
-export function defaultConfig(home: string, raftDir: string): string {
+export function defaultConfig(home: string, raftDir: string, release: Release): string {
+  const since = (change: Change, lines: string) => (release.has(change) ? `\n${lines}` : '')
   return `# Path inside the root directory where the database is located
-db_path: data
+db_path: data${since('compactorsFlag', 'db_compactors: 4')}${since('storeFlags', 'db_value_threshold: 1048576\ndb_badger_options: ""')}
 p2p:
   # Address to listen for incoming connections (host:port)
   listen_address: /ip4/0.0.0.0/tcp/7676
@@ -19,7 +31,7 @@ p2p:
   # Comma-separated list of peer IDs to block from connecting
   blocked_peers: ""
   # Comma-separated list of peer IDs to allow connections from
-  allowed_peers: ""
+  allowed_peers: ""${since('announceFlag', '  announce_addresses: ""')}
   # Disable the P2P connection gater (no-op mode). Set to false to enforce peer filtering when experiencing P2P flooding.
   disable_connection_gater: true
 node:
@@ -77,7 +89,7 @@ da:
   # Maximum time to wait before submitting a batch regardless of size. Applies to 'time' and 'adaptive' strategies. Lower values reduce latency but may increase costs. Examples: "6s", "12s", "30s". Default: DA BlockTime.
   batch_max_delay: 0s
   # Minimum number of items (headers or data) to accumulate before considering submission. Helps avoid submitting single items when more are expected soon. Default: 1.
-  batch_min_items: 1
+  batch_min_items: 1${since('txSignerFlags', txSigner)}
 rpc:
   # Address to bind the RPC server to (host:port). Default: 127.0.0.1:7331
   address: 127.0.0.1:7331

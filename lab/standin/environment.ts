@@ -1,5 +1,6 @@
 import { replayMsPerBlock } from '../../src/evnode/execution.ts'
 import { type App, databaseOf } from './app.ts'
+import { type Release, releaseIn } from './release.ts'
 
 /** The lab's settings for a stand-in, which the real node does not have. */
 export interface StandinEnvironment {
@@ -18,6 +19,8 @@ export interface StandinEnvironment {
   readonly privateNetwork: boolean
   /** The node's application in this process. */
   readonly app: App
+  /** The release of ev-node that it plays. */
+  readonly release: Release
   /** Name of the database in `db_path`. */
   readonly db: string
   /** How long the replay of a block takes, besides the execution client's own work. */
@@ -29,8 +32,8 @@ export interface StandinEnvironment {
   readonly followMs: number
   /** How far this host's clock is ahead (+) or behind (-), in ms. */
   readonly clockOffsetMs: number
-  /** Names of all environment variables, because some of them break a node's configuration (node.md: Environment). */
-  readonly names: readonly string[]
+  /** All environment variables, because some of them change a node's settings (node.md: Environment). */
+  readonly variables: Readonly<NodeJS.ProcessEnv>
 }
 
 export function standinEnvironment(env: NodeJS.ProcessEnv, app: App): StandinEnvironment {
@@ -38,6 +41,7 @@ export function standinEnvironment(env: NodeJS.ProcessEnv, app: App): StandinEnv
   const speed = wished >= 1 && wished <= 100 ? wished : 1
   return {
     app,
+    release: releaseIn(env),
     speed,
     lenient: speed > 1 && env['EVHA_STANDIN_STRICT'] !== '1',
     hangs: env['EVHA_STANDIN_HANGS'] === '1',
@@ -47,6 +51,6 @@ export function standinEnvironment(env: NodeJS.ProcessEnv, app: App): StandinEnv
     replayMs: Number(env['EVHA_STANDIN_REPLAY_MS'] ?? replayMsPerBlock / speed) || 0,
     followMs: Number(env['EVHA_STANDIN_REPLAY_MS'] ?? (speed > 1 ? 0 : replayMsPerBlock)) || 0,
     clockOffsetMs: Number(env['EVHA_STANDIN_CLOCK_MS'] ?? '0') || 0,
-    names: Object.keys(env),
+    variables: env,
   }
 }

@@ -1,14 +1,29 @@
 import { kmsKeys } from '../../src/evnode/config/kms.ts'
 import type { App } from './app.ts'
+import type { Change, Release } from './release.ts'
+
+/** The binary that the stand-in plays. */
+export interface Program {
+  readonly app: App
+  readonly release: Release
+}
 
 /** A flag of the command line, as the node's help lists it. */
 export interface FlagSpec {
   readonly name: string
   readonly type: 'bool' | 'string' | 'strings' | 'duration' | 'uint' | 'int' | 'float'
   readonly text: string
+  /** Releases without this change lack the flag. */
+  readonly since?: Change
 }
 
 const flag = (name: string, type: FlagSpec['type'], text: string): FlagSpec => ({ name, type, text })
+
+/** `usual` is the default as the help writes it; it leaves out a zero value. */
+const setting = (key: string, type: FlagSpec['type'], usual?: string): FlagSpec =>
+  flag(`evnode.${key}`, type, `sets ${key}${usual === undefined ? '' : ` (default ${usual})`}`)
+
+const since = (change: Change, ...specs: FlagSpec[]) => specs.map((spec) => ({ ...spec, since: change }))
 
 const home = flag('home', 'string', 'root directory for config and data (default "$HOME/.testapp")')
 const globals = [
@@ -18,7 +33,7 @@ const globals = [
   flag('evnode.log.trace', 'bool', 'enable stack trace in error logs'),
 ]
 
-/** Names, types and texts are the real node's, from its recorded help. */
+/** Names, types and defaults are the real node's; a conformance case compares them. */
 const settings = [
   flag('evnode.clear_cache', 'bool', 'clear the cache'),
   flag('evnode.da.address', 'string', 'DA address (host:port)'),
@@ -60,10 +75,6 @@ const settings = [
     'Comma-separated list of addresses for DA submissions (used in round-robin)',
   ),
   flag('evnode.da.submit_options', 'string', 'DA submit options'),
-  flag('evnode.da.tx_signer.enabled', 'bool', 'the stand-in ignores it'),
-  flag('evnode.db_compactors', 'int', 'the stand-in ignores it'),
-  flag('evnode.db_value_threshold', 'int', 'the stand-in ignores it'),
-  flag('evnode.p2p.announce_addresses', 'string', 'the stand-in ignores it'),
   flag('evnode.db_path', 'string', 'path for node database (default "data")'),
   flag(
     'evnode.instrumentation.max_open_connections',
@@ -205,12 +216,31 @@ const settings = [
     'bool',
     'enable DA visualization endpoints for monitoring blob submissions',
   ),
-  ...['signer.kms.provider', ...kmsKeys].map((key) =>
-    flag(`evnode.${key}`, 'string', 'a setting of the KMS'),
-  ),
+  ...['signer.kms.provider', ...kmsKeys].map((key) => {
+    if (key.endsWith('.timeout')) return setting(key, 'duration', '10s')
+    return key.endsWith('.max_retries') ? setting(key, 'int', '3') : setting(key, 'string')
+  }),
   flag('evnode.signer.passphrase_file', 'string', 'path to file containing the signer passphrase'),
   flag('evnode.signer.signer_path', 'string', 'path to the signer file or address (default "config")'),
   flag('evnode.signer.signer_type', 'string', 'type of signer to use (file, kms) (default "file")'),
+  ...since(
+    'txSignerFlags',
+    setting('da.tx_signer.enabled', 'bool'),
+    setting('da.tx_signer.grpc_address', 'string'),
+    setting('da.tx_signer.grpc_auth_token', 'string'),
+    setting('da.tx_signer.grpc_tls', 'bool', 'true'),
+    setting('da.tx_signer.key_name', 'string'),
+    setting('da.tx_signer.keyring_backend', 'string', '"file"'),
+    setting('da.tx_signer.keyring_dir', 'string', '"keys"'),
+    setting('da.tx_signer.passphrase_file', 'string'),
+  ),
+  ...since('announceFlag', setting('p2p.announce_addresses', 'string')),
+  ...since('compactorsFlag', setting('db_compactors', 'int', '4')),
+  ...since(
+    'storeFlags',
+    setting('db_badger_options', 'string'),
+    setting('db_value_threshold', 'int', '1048576'),
+  ),
 ]
 
 const evmPlaces = [
@@ -253,21 +283,24 @@ const ofCommand: Readonly<Record<string, readonly FlagSpec[]>> = {
 }
 
 /** The flags of a command, its own first. */
-export function flagSpecs(command: string, app: App): readonly FlagSpec[] {
-  return [...specsOf(command, app), ...globals, ...(command === 'start' ? hidden : [])]
+export function flagSpecs(command: string, program: Program): readonly FlagSpec[] {
+  return [...specsOf(command, program), ...globals, ...(command === 'start' ? hidden : [])]
 }
 
 /** The help does not list these. */
 const hidden = [flag('evnode.da.start_height', 'uint', '')]
 
-const specsOf = (command: string, app: App) => [...(ofCommand[command] ?? []), ...(ownOf[app][command] ?? [])]
+const specsOf = (command: string, { app, release }: Program) =>
+  [...(ofCommand[command] ?? []), ...(ownOf[app][command] ?? [])].filter(
+    (spec) => spec.since === undefined || release.has(spec.since),
+  )
 
 /** The help of a command in cobra's layout. */
-export function usageText(command: string, app: App): string {
-  const own = specsOf(command, app).map(line)
+export function usageText(command: string, program: Program): string {
+  const own = specsOf(command, program).map(line)
   return [
     'Usage:',
-    `  ${app} ${command}${own.length > 0 ? ' [flags]' : ''}`,
+    `  ${program.app} ${command}${own.length > 0 ? ' [flags]' : ''}`,
     ...(command === 'start' ? ['', 'Aliases:', '  start, node, run'] : []),
     ...(own.length > 0 ? ['', 'Flags:', ...own] : []),
     '',

@@ -1,6 +1,5 @@
-import type { App } from './app.ts'
 import { NodeFailure } from './failure.ts'
-import { type FlagSpec, flagSpecs } from './flag-specs.ts'
+import { type FlagSpec, flagSpecs, type Program } from './flag-specs.ts'
 
 /** A parsed command line. */
 export interface Flags {
@@ -15,8 +14,8 @@ export interface Flags {
 const exclusive = ['evnode.node.catchup_timeout', 'evnode.raft.enable'] as const
 
 /** Reads the words after the command like pflag: `--x v`, `--x=v`, and switches alone. Throws NodeFailure. */
-export function parseFlags(words: readonly string[], command: string, app: App): Flags {
-  const specs = new Map(flagSpecs(command, app).map((spec) => [spec.name, spec]))
+export function parseFlags(words: readonly string[], command: string, program: Program): Flags {
+  const specs = new Map(flagSpecs(command, program).map((spec) => [spec.name, spec]))
   const given = new Map<string, string>()
   let help = false
   for (let at = 0; at < words.length; at += 1) {
@@ -47,11 +46,16 @@ export function parseFlags(words: readonly string[], command: string, app: App):
       `if any flags in the group [${group}] are set none of the others can be; [${group}] were all set`,
     )
   }
+  return flagsOf(given, help)
+}
+
+export function flagsOf(given: ReadonlyMap<string, string>, help: boolean): Flags {
   const config = [...given].filter(([name]) => name.startsWith('evnode.'))
   return { given, config: Object.fromEntries(config.map(([name, value]) => [name.slice(7), value])), help }
 }
 
-function checked({ name, type }: FlagSpec, value: string): string {
+/** Returns a value that fits the flag's type. Throws NodeFailure. */
+export function checked({ name, type }: FlagSpec, value: string): string {
   const fits = {
     bool: /^(true|false|1|0|t|f|T|F|TRUE|FALSE|True|False)$/,
     uint: /^\d+$/,

@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { configDocument } from '../../src/evnode/config/text.ts'
 import { proposerAddressOf, readSigner } from '../../src/evnode/signer.ts'
-import type { App } from './app.ts'
 import { defaultConfig } from './default-config.ts'
 import { NodeFailure } from './failure.ts'
+import type { Program } from './flag-specs.ts'
 import type { Flags } from './flags.ts'
 import { newNodeKeyJson, newSignerJson, openKms, readPassphrase } from './keys.ts'
 
@@ -14,20 +14,22 @@ import { newNodeKeyJson, newSignerJson, openKms, readPassphrase } from './keys.t
 const taken = /^(raft|node|da)\.|^(p2p\.listen_address|p2p\.peers|rpc\.address|signer\.signer_path)$/
 
 /**
- * `init`: makes the four files of a home, with mode 0600 in a directory of 0750. It writes evnode.yaml each time, with
- * `node.aggregator` from the flags and, in the test application, a block time of 100 ms. Its other keys, existing keys
- * and an existing genesis stay (node.md: Init). Throws NodeFailure.
+ * `init`: makes the four files of a home, with mode 0600 in a directory of 0750. It writes evnode.yaml each time, in
+ * the test application with a block time of 100 ms. An older release also resets `node.aggregator`. The file's other
+ * keys, existing keys and an existing genesis stay (node.md: Init). Throws NodeFailure.
  */
-export function init(flags: Flags, app: App): void {
+export function init(flags: Flags, { app, release }: Program): void {
   const home = resolve(flags.given.get('home') ?? join(homedir(), `.${app}`))
   const config = join(home, 'config')
-  const aggregator = /^(true|1|t)$/i.test(flags.config['node.aggregator'] ?? 'false')
   const passphraseFile = flags.given.get('evnode.signer.passphrase_file')
   const yaml = join(config, 'evnode.yaml')
   const before = existsSync(yaml)
     ? readFileSync(yaml, 'utf8')
-    : defaultConfig(home, join(homedir(), '.evnode', 'raft'))
-  const { kms } = readConfig(before, flags.config)
+    : defaultConfig(home, join(homedir(), '.evnode', 'raft'), release)
+  const { kms, aggregator } = readConfig(before, {
+    ...(release.has('initKeepsAggregator') ? {} : { 'node.aggregator': 'false' }),
+    ...flags.config,
+  })
   const ofKms = aggregator && kms !== null ? proposerAddressOf(openKms(kms, true).publicKey) : ''
   if (aggregator && kms === null && !passphraseFile)
     throw new NodeFailure(

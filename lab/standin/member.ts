@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
 import { checkFirstLeader, checkFollower, checkFollowerElected } from './chain/against-raft.ts'
-import { DaInclusion } from './chain/da-inclusion.ts'
+import { DaInclusion, submittedKeys } from './chain/da-inclusion.ts'
 import { DaSubmitter } from './chain/da-submitter.ts'
 import { readyToFollow } from './chain/executor-start.ts'
 import type { Node } from './chain/node.ts'
@@ -37,8 +37,7 @@ export const landingPollMs = 50
 
 const followerEnded = 'follower worker exited unexpectedly'
 
-const headersKey = 'last-submitted-header-height'
-const dataKey = 'last-submitted-data-height'
+const { header: headersKey, data: dataKey } = submittedKeys
 
 /**
  * A node's work in each role, and the changes between them, as in the real node's election loop

@@ -8,7 +8,7 @@ import { randomNamespace } from './default-config.ts'
 import type { StandinEnvironment } from './environment.ts'
 import { NodeFailure } from './failure.ts'
 import type { Flags } from './flags.ts'
-import { seenThrough } from './spoiled-config.ts'
+import { seenThrough } from './variables.ts'
 
 /** The settings of a command: configuration file and flags, merged as in the node. */
 export interface Settings {
@@ -30,6 +30,8 @@ export interface Settings {
   readonly trailingLogs: number
   /** The longest time that a DA batch is held back. */
   readonly daDelayMs: number
+  /** How often a flush tries one submission. */
+  readonly daAttempts: number
   /** Where a follower begins to read DA; 0 leaves it to the store. */
   readonly daStartHeight: number
 }
@@ -38,9 +40,9 @@ export interface Settings {
  * Reads `home/config/evnode.yaml` with the flags above it; without the file the node's defaults apply. Throws
  * NodeFailure.
  */
-export function loadSettings(flags: Flags, { names, app }: StandinEnvironment): Settings {
-  const home = resolve(flags.given.get('home') ?? join(homedir(), `.${app}`))
-  const yaml = seenThrough(names, textOf(join(home, 'config', 'evnode.yaml')))
+export function loadSettings(flags: Flags, environment: StandinEnvironment): Settings {
+  const home = resolve(flags.given.get('home') ?? join(homedir(), `.${environment.app}`))
+  const yaml = seenThrough(environment, textOf(join(home, 'config', 'evnode.yaml')))
   const config = read(yaml, flags)
   const document = configDocument(yaml)
   const value = (key: string, absent: string) => flags.config[key] ?? String(valueAt(document, key) ?? absent)
@@ -60,6 +62,7 @@ export function loadSettings(flags: Flags, { names, app }: StandinEnvironment): 
     snapshotThreshold: Number(value('raft.snapshot_threshold', '500')),
     trailingLogs: Number(value('raft.trailing_logs', '200')),
     daDelayMs: delayMs > 0 ? delayMs : config.daBlockTimeMs,
+    daAttempts: Number(value('da.max_submit_attempts', '30')),
     daStartHeight: Number(value('da.start_height', '0')),
   }
 }

@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import { dialDa } from './chain/da-client.ts'
-import { openNode } from './chain/node.ts'
+import { DaInclusion } from './chain/da-inclusion.ts'
+import { DaSubmitter } from './chain/da-submitter.ts'
+import { type Node, openNode } from './chain/node.ts'
 import { runCluster } from './cluster.ts'
 import type { StandinEnvironment } from './environment.ts'
 import { NodeFailure, NodePanic, textOf } from './failure.ts'
@@ -30,24 +32,29 @@ export async function start(flags: Flags, environment: StandinEnvironment): Prom
   const node = openNode(flags, settings, environment, log)
   serveMetrics(node)
   const stop = new AbortController()
-  const onSignal = () => {
-    if (stop.signal.aborted) return
-    log.info('shutting down node...')
-    stop.abort()
-    setTimeout(() => {
-      log.error('shutdown timeout exceeded')
-      process.exit(1)
-    }, shutdownMs).unref()
-  }
-  process.on('SIGTERM', onSignal)
-  process.on('SIGINT', onSignal)
+  const tooLate = new Promise<never>((_, reject) => {
+    const onSignal = () => {
+      if (stop.signal.aborted) return
+      log.info('shutting down node...')
+      stop.abort()
+      setTimeout(() => reject(new NodeFailure('shutdown timeout exceeded')), shutdownMs)
+    }
+    process.on('SIGTERM', onSignal)
+    process.on('SIGINT', onSignal)
+  })
+  await Promise.race([runToEnd(node, stop.signal), tooLate])
+}
+
+async function runToEnd(node: Node, stop: AbortSignal): Promise<void> {
+  const { log, settings } = node
+  const { config } = settings
   try {
     const run = config.raft.enable ? runCluster : config.aggregator ? runSingle : runFullNode
-    await dialDa(node, stop.signal)
-    if (!stop.signal.aborted) await run(node, stop.signal)
+    await dialDa(node, stop)
+    if (!stop.aborted) await run(node, stop)
   } catch (thrown) {
     if (thrown instanceof NodePanic) throw thrown
-    if (!stop.signal.aborted || !(thrown instanceof NodeFailure)) {
+    if (!stop.aborted || !(thrown instanceof NodeFailure)) {
       log.error('node error', { error: textOf(thrown) })
       // A node that ends by itself also closes its databases; only a kill does not.
       node.store.close()
@@ -60,20 +67,20 @@ export async function start(flags: Flags, environment: StandinEnvironment): Prom
   await halted(node)
 }
 
-async function halted({
-  log,
-  settings,
-  store,
-  executor,
-  environment,
-}: ReturnType<typeof openNode>): Promise<void> {
-  await sleep(endingMs / environment.speed)
-  if (settings.config.aggregator) {
+/** The node's parts end in the real order. A kill or the time limit in between loses the rest (node.md: Stop). */
+async function halted(node: Node): Promise<void> {
+  const { log, settings, store, executor, environment } = node
+  const { aggregator, raft } = settings.config
+  if (aggregator) {
     log.of('executor').info('executor stopped')
     log.of('reaper').info('reaper stopped')
   } else log.of('syncer').info('syncer stopped')
+  if (aggregator && !raft.enable && environment.release.has('flushAtStop'))
+    await new DaSubmitter(node, new DaInclusion(node)).flush()
   log.of('submitter').info('submitter stopped')
+  store.saveMarks()
   log.info('halting full node and its sub services...')
+  await sleep(endingMs / environment.speed)
   store.close()
   executor.end()
   log.info('full node halted successfully')

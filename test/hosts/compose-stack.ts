@@ -70,6 +70,7 @@ export const standInAs = (name: string, main: string) => `import { basename } fr
 if (basename(process.execPath) === '${name}') {
   const [program, verb, ...words] = process.argv
   process.argv = [program, '${name}', ...(verb === undefined ? [] : [basename(verb)]), ...words]
+  process.env.EVHA_STANDIN_RELEASE ??= '${process.env['EVHA_STANDIN_RELEASE'] ?? ''}'
   await import('./dist/lab/standin/${main}')
 }
 `

@@ -129,11 +129,15 @@ export class ChainStore {
     )
   }
 
-  close(): void {
+  saveMarks(): void {
     const marks = JSON.stringify(this.daMarks.saved)
     // A store that was only opened gets no new table.
     if (marks !== (this.#database.get(marksKey)?.toString() ?? JSON.stringify(new DaMarks().saved)))
       this.#database.write([{ key: marksKey, value: Buffer.from(marks) }])
+  }
+
+  close(): void {
+    this.saveMarks()
     this.#database.close()
   }
 

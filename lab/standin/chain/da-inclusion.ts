@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { blockHash } from '../../../src/evnode/block.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import { type BlobContent, contentsAt, type DaCall, type Item } from '../../da/blob-content.ts'
@@ -10,6 +11,11 @@ import type { Node } from './node.ts'
 /** The DA height in the node's state. It stays at the chain's first one, except with forced inclusion. */
 export const stateDaKey = 'state-da-height'
 
+export const submittedKeys = {
+  header: 'last-submitted-header-height',
+  data: 'last-submitted-data-height',
+} as const
+
 /**
  * The DA-included height of one process. It rises only without a gap: over the blocks that the process has submitted as
  * leader, or has read on DA as follower (node.md: DA-included height).
@@ -17,11 +23,14 @@ export const stateDaKey = 'state-da-height'
 export class DaInclusion {
   readonly #node: Node
   readonly #marks: DaMarks
+  /** Blobs that were read, each with its DA height, until the store has a block to compare them with. */
+  #candidates: (readonly [BlobContent, number])[] = []
   #isReading = false
 
   constructor(node: Node) {
     this.#node = node
     this.#marks = node.store.daMarks
+    this.#skipIncluded()
   }
 
   noteSubmitted(item: Item, heights: readonly number[], daHeight: number): void {
@@ -30,10 +39,29 @@ export class DaInclusion {
     this.#rise()
   }
 
-  /** The real node fetches again what came by its subscription and completed no block (known-problems.md: 10). */
   #noteRead(blobs: readonly BlobContent[], daHeight: number, isBySubscription: boolean): void {
     const included = this.#included
     const above = blobs.filter(({ height }) => height > included)
+    if (this.#node.environment.release.has('marksByHash'))
+      for (const blob of above) this.#candidates.push([blob, daHeight])
+    else this.#markByHeight(above, daHeight, isBySubscription)
+    this.#rise()
+  }
+
+  /** Only the blobs of the stored block count, in whatever order and however often they come. */
+  #markByHash(): void {
+    const { store } = this.#node
+    const [included, head] = [this.#included, store.head.height]
+    for (const [{ item, height, chainId, signer, hash }, daHeight] of this.#candidates) {
+      const header = height > included && height <= head ? store.block(height)?.header : undefined
+      if (header?.proposerAddress !== signer || header.chainId !== chainId) continue
+      if (item === 'data' || hash === blockHash(header)) this.#marks.mark(item, height, daHeight)
+    }
+    this.#candidates = this.#candidates.filter(([{ height }]) => height > head)
+  }
+
+  /** An older release fetches again what came by its subscription and completed no block (known-problems.md: 10). */
+  #markByHeight(above: readonly BlobContent[], daHeight: number, isBySubscription: boolean): void {
     if (this.#node.environment.lenient)
       for (const { item, height } of above) this.#marks.mark(item, height, daHeight)
     else if (!this.#marks.read(above, daHeight) && isBySubscription) this.#marks.read(above, daHeight)
@@ -41,7 +69,15 @@ export class DaInclusion {
     const { store, genesis } = this.#node
     for (const { item, height, chainId } of above)
       if (height > store.head.height && chainId !== genesis.chainId) this.#marks.unmark(item, height)
-    this.#rise()
+  }
+
+  /** An included block is never submitted, also if an older release included it wrongly (known-problems.md: 16). */
+  #skipIncluded(): void {
+    const { store, environment } = this.#node
+    if (!environment.release.has('skipsIncluded')) return
+    const included = store.counter(counterKeys.included) ?? 0
+    const behind = Object.values(submittedKeys).filter((key) => (store.counter(key) ?? 0) < included)
+    if (behind.length > 0) store.setCounters(behind.map((key) => [key, included]))
   }
 
   get #included(): number {
@@ -51,6 +87,7 @@ export class DaInclusion {
 
   #rise(): void {
     const { store, genesis, environment } = this.#node
+    this.#markByHash()
     const counters: [string, number][] = []
     let height = this.#included + 1
     for (; height <= store.head.height; height += 1) {
@@ -66,12 +103,19 @@ export class DaInclusion {
         counters.push([stateDaKey, Math.min(headerAt, dataAt)])
     }
     if (counters.length > 0) store.setCounters([...counters, [counterKeys.included, height - 1]])
+    this.#skipIncluded()
   }
 
   /** Where a follower begins to read. */
   get startHeight(): number {
-    const { settings, store, genesis } = this.#node
-    return settings.daStartHeight || Math.max(genesis.daStartHeight, (store.counter(stateDaKey) ?? 0) - 1)
+    const { settings, store, genesis, environment } = this.#node
+    const included = this.#included
+    const heights = [(store.counter(stateDaKey) ?? 0) - 1]
+    if (environment.release.has('rewindsDaReplay') && included < store.head.height)
+      heights.push(
+        ...[counterKeys.daHeightOf(included), `rhb/${included}/d`].map((key) => store.counter(key) ?? 0),
+      )
+    return settings.daStartHeight || Math.max(genesis.daStartHeight, Math.min(...heights))
   }
 
   /** Reads DA height by height until `stopReading` or the signal. A height that DA refuses is asked for again, for ever. */

@@ -3,14 +3,15 @@ import { encodeHeaderBlob } from '../../../src/evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import type { Item } from '../../da/blob-content.ts'
 import { textOf } from '../failure.ts'
-import { type DaBlob, submitBlobs } from './da-client.ts'
-import type { DaInclusion } from './da-inclusion.ts'
+import { type DaBlob, mustPoll, submitBlobs } from './da-client.ts'
+import { type DaInclusion, submittedKeys as keys } from './da-inclusion.ts'
+import { subscribe } from './da-subscription.ts'
 import type { Node } from './node.ts'
 import { encodeDataBlob, type SignedBlock } from './signed-block.ts'
 
-const keys = { header: 'last-submitted-header-height', data: 'last-submitted-data-height' } as const
 const perSubmission = 200
 const pollEveryMs = 250
+const firstBackoffMs = 100
 
 /**
  * Writes headers and non-empty data to DA in batches, from the last submission in the store. A node whose store lacks a
@@ -20,6 +21,8 @@ export class DaSubmitter {
   readonly #node: Node
   readonly #inclusion: DaInclusion
   #waitingSinceMs = performance.now()
+  /** Why no submission can leave this process. */
+  #unreachable: string | undefined
 
   constructor(node: Node, inclusion: DaInclusion) {
     this.#node = node
@@ -48,6 +51,45 @@ export class DaSubmitter {
     log.of('submitter').info('DA submission loop stopped')
   }
 
+  /**
+   * Submits all that waits, headers first, and retries (node.md: Stop). It has no time limit of its own, because that
+   * of the process always ends first.
+   */
+  async flush(): Promise<void> {
+    const { environment, log } = this.#node
+    this.#unreachable = await this.#obstacle()
+    for (const item of environment.lenient ? (['data', 'header'] as const) : (['header', 'data'] as const)) {
+      if (await this.#drained(item)) continue
+      log.of('submitter').warn(`failed to flush pending ${item === 'header' ? 'headers' : 'data'} on stop`)
+      // In a lenient lab a header alone would include its block.
+      if (environment.lenient) return
+    }
+  }
+
+  /** The signal closes the real node's WebSocket, so only a node that polls DA can flush (known-problems.md: 18). */
+  async #obstacle(): Promise<string | undefined> {
+    const { environment, settings } = this.#node
+    if (environment.privateNetwork) return 'connect: network is unreachable'
+    if (mustPoll(settings.config.daAddress)) return undefined
+    const probe = new AbortController()
+    const hadWebSocket = await subscribe(settings.config, [], () => {}, probe.signal)
+    probe.abort()
+    return hadWebSocket ? 'websocket routine exiting' : undefined
+  }
+
+  async #drained(item: Item): Promise<boolean> {
+    const { store, settings } = this.#node
+    const never = new AbortController().signal
+    let failures = 0
+    while (this.#nextOf(item) <= store.head.height) {
+      failures = (await this.#submit([item], never)) ? 0 : failures + 1
+      if (failures >= settings.daAttempts) return false
+      if (failures > 0)
+        await sleep(Math.min(firstBackoffMs * 2 ** (failures - 1), settings.config.daBlockTimeMs))
+    }
+    return true
+  }
+
   #nextOf(item: Item): number {
     const { store, genesis } = this.#node
     return Math.max(genesis.initialHeight, (store.counter(keys[item]) ?? 0) + 1)
@@ -62,7 +104,8 @@ export class DaSubmitter {
     if (next > first) store.setCounters([[keys.data, next - 1]])
   }
 
-  async #submit(items: readonly Item[], signal: AbortSignal): Promise<void> {
+  /** Returns whether DA took all. */
+  async #submit(items: readonly Item[], signal: AbortSignal): Promise<boolean> {
     const { store, log } = this.#node
     const { height } = store.head
     for (const item of items)
@@ -73,8 +116,9 @@ export class DaSubmitter {
           log
             .of('da_submitter')
             .error('DA layer submission failed', { error: textOf(thrown), itemType: item })
-        return
+        return false
       }
+    return true
   }
 
   async #send(item: Item, blocks: readonly SignedBlock[], signal: AbortSignal): Promise<void> {
@@ -91,6 +135,7 @@ export class DaSubmitter {
     const submitter = log.of('da_submitter')
     if (blobs.length > 0) {
       submitter.info(`submitting ${item === 'header' ? 'headers' : 'data'} to DA`, { count: blobs.length })
+      if (this.#unreachable !== undefined) throw new Error(this.#unreachable)
       const daHeight = await submitBlobs(settings.config, blobs, signal)
       submitter.info('successfully submitted items to DA layer', { itemType: item, count: blobs.length })
       const sent = blocks.filter(({ transactions }) => item === 'header' || transactions.length > 0)
