@@ -6,10 +6,12 @@ import { basename, join } from 'node:path'
 import { exchange } from '../../src/evnode/rpc/exchange.ts'
 import { offlineHeightArgv } from '../../src/evnode/store/store.ts'
 import { copyChain, copyData } from '../lab/standin/copy-chain.ts'
-import { memberFlags, type Place, placeFor, reaches, singleFlags } from '../lab/standin/place.ts'
+import { briefFlush, memberFlags, type Place, placeFor, reaches, singleFlags } from '../lab/standin/place.ts'
 import { lastLine, RunningNode } from '../lab/standin/running-node.ts'
 import { until } from '../lab/standin/until.ts'
 import { type Ended, outputOf } from '../output-of.ts'
+import type { Case } from './case.ts'
+import { NotReachable, type Outcome } from './observation.ts'
 import type { RunningDa, Subject } from './subject.ts'
 
 const patienceMs = 60_000
@@ -121,10 +123,14 @@ export class Ground {
     const [binary, ...first] = this.subject.argv
     const args = [alias, '--home', home, '--evnode.signer.passphrase_file', this.passphraseFile]
     const da = withoutDaFlag ? [] : ['--evnode.da.address', this.#daAddress]
-    const child = spawn(binary, [...first, ...args, ...da, '--evnode.log.format', 'json', ...flags], {
-      cwd: this.dir,
-      env: environment(this.subject, env),
-    })
+    const child = spawn(
+      binary,
+      [...first, ...args, ...da, ...briefFlush, '--evnode.log.format', 'json', ...flags],
+      {
+        cwd: this.dir,
+        env: environment(this.subject, env),
+      },
+    )
     child.stdout.resume()
     const node = new RunningNode(child)
     this.#running.push(node)
@@ -134,6 +140,12 @@ export class Ground {
   /** A single sequencer at a place. */
   single(place: Place, ...flags: string[]): RunningNode {
     return this.start(place.home, [...singleFlags(place), ...flags])
+  }
+
+  /** The same with the node's usual flush, and a stand-in keeps all faults of the real node. */
+  strictSingle(place: Place, ...flags: string[]): RunningNode {
+    const all = [...singleFlags(place), '--evnode.da.max_submit_attempts', '30', ...flags]
+    return this.start(place.home, all, { env: { EVHA_STANDIN_STRICT: '1' } })
   }
 
   /** A member of a cluster. */
@@ -247,6 +259,16 @@ export async function onGround<T>(subject: Subject, work: (ground: Ground) => Pr
     await ground.end()
     rmSync(ground.dir, { recursive: true, force: true })
   }
+}
+
+export function outcomeOf(subject: Subject, { see }: Case): Promise<Outcome> {
+  return onGround(subject, see).then(
+    (observation) => ({ kind: 'seen', observation }),
+    (thrown: unknown) => {
+      const why = thrown instanceof Error ? thrown.message : String(thrown)
+      return { kind: thrown instanceof NotReachable ? 'notReachable' : 'failed', why }
+    },
+  )
 }
 
 /** A place that must exist. */

@@ -14,8 +14,4 @@ export const knownDifferences: Readonly<Record<string, KnownDifference>> = {
     at: ['fields.salt'],
     why: 'the stand-in writes the old format without a salt, because Argon2id would cost each of its starts a second',
   },
-  'init: evnode.yaml': {
-    at: ['lines[40]'],
-    why: 'the stand-in writes an address in quotes, the real node without: the same value in YAML',
-  },
 }

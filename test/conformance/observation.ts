@@ -13,11 +13,11 @@ export type Outcome =
 /** Thrown by a case that cannot bring a node into its situation on this machine. */
 export class NotReachable extends Error {}
 
-/** One value that differs between two nodes; '(nothing)' for a missing one. */
+/** One value that differs between a node and the record; '(nothing)' for a missing one. */
 export interface Difference {
   readonly at: string
-  readonly standIn: string
-  readonly real: string
+  readonly shown: string
+  readonly recorded: string
 }
 
 export type Verdict =
@@ -32,21 +32,21 @@ export function compare(standIn: Outcome, real: Outcome): Verdict {
   if (standIn.kind !== 'seen') return { kind: 'failed', why: `stand-in: ${standIn.why}` }
   if (real.kind === 'failed') return { kind: 'failed', why: `real node: ${real.why}` }
   if (real.kind === 'notReachable') return { kind: 'notReachable', why: `real node: ${real.why}` }
-  const differences = differencesOf(standIn.observation, real.observation, '')
+  const differences = differencesOf(standIn.observation, real.observation)
   return differences.length === 0 ? { kind: 'same' } : { kind: 'differs', differences }
 }
 
-function differencesOf(standIn: Seen | undefined, real: Seen | undefined, at: string): Difference[] {
-  if (isNest(standIn) && isNest(real)) {
-    const names = [...new Set([...Object.keys(real), ...Object.keys(standIn)])]
+export function differencesOf(shown: Seen | undefined, recorded: Seen | undefined, at = ''): Difference[] {
+  if (isNest(shown) && isNest(recorded)) {
+    const names = [...new Set([...Object.keys(recorded), ...Object.keys(shown)])]
     return names.flatMap((name) =>
-      differencesOf(standIn[name], real[name], at === '' ? name : `${at}.${name}`),
+      differencesOf(shown[name], recorded[name], at === '' ? name : `${at}.${name}`),
     )
   }
-  if (Array.isArray(standIn) && Array.isArray(real) && standIn.length === real.length)
-    return real.flatMap((one: Seen, k) => differencesOf(standIn[k] as Seen, one, `${at}[${k}]`))
-  const [left, right] = [written(standIn), written(real)]
-  return left === right ? [] : [{ at, standIn: left, real: right }]
+  if (Array.isArray(shown) && Array.isArray(recorded) && shown.length === recorded.length)
+    return recorded.flatMap((one: Seen, k) => differencesOf(shown[k] as Seen, one, `${at}[${k}]`))
+  const [left, right] = [written(shown), written(recorded)]
+  return left === right ? [] : [{ at, shown: left, recorded: right }]
 }
 
 function isNest(seen: Seen | undefined): seen is { readonly [name: string]: Seen } {

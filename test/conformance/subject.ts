@@ -31,6 +31,11 @@ export const standIn: Subject = {
     startDa({ host: '127.0.0.1', port: 0, blockTimeMs: daBlockMs, logFile: join(dir, 'da.log') }),
 }
 
+export const standInAs = (release: string): Subject => ({
+  ...standIn,
+  env: { ...standIn.env, EVHA_STANDIN_RELEASE: release },
+})
+
 /** The real node at `EVHA_NODE_BIN`, with the real local DA at `EVHA_DA_BIN`; undefined without them. */
 export function realNode(env: NodeJS.ProcessEnv): Subject | undefined {
   const binary = env['EVHA_NODE_BIN']

@@ -28,7 +28,7 @@ function remark(verdict: Verdict): string {
   if (verdict.kind === 'same') return ''
   if (verdict.kind !== 'differs') return ` ${cell(verdict.why)}`
   return verdict.differences
-    .map(({ at, standIn, real }) => ` \`${at}\`: stand-in ${code(standIn)}, real ${code(real)}`)
+    .map(({ at, shown, recorded }) => ` \`${at}\`: stand-in ${code(shown)}, real ${code(recorded)}`)
     .join(';')
 }
 

@@ -9,12 +9,15 @@ import { queueCases } from './queue.ts'
 import { refusalCases } from './refusals.ts'
 import { replaceCases } from './replace.ts'
 import { rpcCases } from './rpc.ts'
+import { settingCases } from './settings.ts'
 import { singleCases } from './single.ts'
+import { stopCases } from './stop.ts'
 import { storeCases } from './store.ts'
 
 export const groups: Readonly<Record<string, readonly Case[]>> = {
   home: homeCases,
-  'single sequencer': singleCases,
+  settings: settingCases,
+  'single sequencer': [...singleCases, ...stopCases],
   RPC: rpcCases,
   store: storeCases,
   queue: queueCases,

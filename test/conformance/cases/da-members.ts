@@ -1,12 +1,7 @@
-import { once } from 'node:events'
-import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { startDa } from '../../../lab/da/da.ts'
 import { submitBlobs } from '../../../lab/standin/chain/da-client.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
-import { otherChainOn } from '../../hosts/other-chain.ts'
-import { slowDaAt } from '../../hosts/slow-da.ts'
-import { slowDaServer } from '../../hosts/slow-da-server.ts'
 import { leaderOf } from '../../lab/standin/leader.ts'
 import {
   heightOf,
@@ -22,10 +17,8 @@ import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 import { cluster, nodeAt } from './cluster.ts'
+import { counterOn, daBlockMs, includes, lateDa, pace } from './late-da.ts'
 import { endpointOf, post } from './queue.ts'
-
-const daBlockMs = 300
-const pace = ['--evnode.da.block_time', `${daBlockMs}ms`]
 
 /** Only the lab's DA has a window, so both kinds of node get that one. */
 const labDa = async (ground: Ground) =>
@@ -38,36 +31,8 @@ const labDa = async (ground: Ground) =>
     }),
   )
 
-async function counterOn(place: Place, key: string): Promise<number> {
-  const answer = await rpcOf(place).counter(key)
-  return answer.kind === 'ok' ? answer.value : 0
-}
-
-const includes = (place: Place, height: number) =>
-  until(
-    `block ${height} included on ${place.name}`,
-    async () => (await counterOn(place, 'd')) >= height || undefined,
-  )
-
 const transactionsOf = ({ events }: RunningNode) =>
   events.reduce((sum, event) => sum + (event.kind === 'produced' ? event.transactions : 0), 0)
-
-/** The subject's own DA, behind a proxy that can delay data. The proxy notes how each path was authorized. */
-async function lateDa(ground: Ground) {
-  const server = slowDaServer((await ground.withDa()).port).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  ground.using({ port, close: async () => server.close().closeAllConnections() })
-  const authorized: Record<string, string> = {}
-  server.on('request', ({ url = '', headers: { authorization } }) => {
-    if (authorization !== undefined) authorized[url] = authorization
-  })
-  const da = slowDaAt(async () => connect(port, '127.0.0.1'))
-  await da.set({ passMs: [0, 0], answerMs: 0, hasWebSockets: true })
-  const namespace = namespaceHexOf('test-ns')
-  const other = otherChainOn(async () => connect(port, '127.0.0.1'), { header: namespace, data: namespace })
-  return { ...da, authorized, other, at: `127.0.0.1:${port}` }
-}
 
 /** What members and full nodes do with DA. */
 export const daMemberCases: readonly Case[] = [
@@ -124,6 +89,7 @@ export const daMemberCases: readonly Case[] = [
         [...new Set(stderr.match(what))].map((line) => line.replaceAll(da.at, '<da>'))
       return {
         subscriberIncludes: (await counterOn(subscriber, 'd')) >= (late[2] ?? 0),
+        includedCountsAsSubmitted: (await counterOn(polling, 'last-submitted-header-height')) >= first,
         loops: followers.map(({ node }) => said(node, /starting (poll|follow) loop/g)),
         warning: said(polling.node, /failed to connect to blob[^"]*|DA websocket[^"]*/g),
         authorized: da.authorized,
@@ -157,7 +123,12 @@ export const daMemberCases: readonly Case[] = [
     const head = await later(30)
     const last = await submitted(leader)
     await da.other(last + 1, head)
-    await includes(follower, head)
+    const sentAt = await later(0)
+    // A follower that counts them does so within one of DA's block times; it gets twenty.
+    const counts = await until('the blobs of the other chain', async () => {
+      if ((await counterOn(follower, 'd')) >= head) return true
+      return ((await heightOf(follower)) ?? 0) > sentAt + 60 ? false : undefined
+    })
     const unmoved = [await submitted(leader), await submitted(follower), await counterOn(leader, 'd')]
     const ahead = (await later(0)) + 60
     await da.other(ahead, ahead, ['header'])
@@ -166,7 +137,7 @@ export const daMemberCases: readonly Case[] = [
     await includes(follower, ahead - 1)
     await later(30)
     return {
-      countsOtherBlocks: head > last,
+      countsOtherBlocks: counts && head > last,
       movesOtherHeights: unmoved.some((height) => height !== last),
       staysBelowOtherHeader: (await counterOn(follower, 'd')) === ahead - 1,
     }

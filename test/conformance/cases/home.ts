@@ -42,11 +42,6 @@ export const homeCases: readonly Case[] = [
     const text = ground.file(await ground.newHome('node'), 'config', 'signer.json')
     return { fields: shapeOf(JSON.parse(text)), addressChars: readSigner(text).proposerAddress.length }
   }),
-  aCase('init: evnode.yaml', 'mergeConfig and readConfig', async (ground) => {
-    const text = ground.file(await ground.newHome('node'), 'config', 'evnode.yaml')
-    const { aggregator, blockTimeMs, daNamespace } = readConfig(text)
-    return { lines: ground.plain(text).split('\n'), aggregator, blockTimeMs, daNamespace }
-  }),
   aCase('init: no namespace given', 'the blocker on random namespaces', async (ground) => {
     const home = join(ground.dir, 'node')
     const { code } = await ground.run(['init', '--home', home])
@@ -58,7 +53,8 @@ export const homeCases: readonly Case[] = [
     const keys = () =>
       ['node_key.json', 'signer.json', 'genesis.json'].map((n) => ground.file(home, 'config', n))
     const before = keys()
-    const again = await ground.run(['init', '--home', home, '--evnode.da.address', 'http://127.0.0.1:9'])
+    const flags = ['--evnode.signer.passphrase_file', ground.passphraseFile]
+    const again = await ground.run(['init', '--home', home, ...flags])
     const config = readConfig(ground.file(home, 'config', 'evnode.yaml'))
     return {
       code: again.code,

@@ -34,6 +34,9 @@ export function singleFlags(place: Place): string[] {
   ]
 }
 
+/** A single sequencer would retry a failed flush until the time limit of its stop (node.md: Stop). */
+export const briefFlush = ['--evnode.da.max_submit_attempts', '1']
+
 export const p2pAddressOf = ({ address, p2pPort, home }: Place): string =>
   `/ip4/${address}/tcp/${p2pPort}/p2p/${peerIdOf(readFileSync(join(home, 'config', 'node_key.json'), 'utf8'))}`
 

@@ -5,6 +5,7 @@ import { dirname, join, resolve } from 'node:path'
 import { built } from '../../cli/built.ts'
 import { type Ended, outputOf } from '../../output-of.ts'
 import { copyChain } from './copy-chain.ts'
+import { briefFlush } from './place.ts'
 import { lastLine, RunningNode } from './running-node.ts'
 import { patienceMs } from './until.ts'
 
@@ -107,6 +108,7 @@ export class Scratch {
         join(home, 'config'),
         '--evnode.log.format',
         'json',
+        ...briefFlush,
         ...flags,
       ],
       {
