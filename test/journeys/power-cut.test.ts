@@ -43,7 +43,7 @@ import {
   wordsFor,
 } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
-import { onHosts } from '../site/set-ups.ts'
+import { onHosts, releaseOfOldNode, withOldNode } from '../site/set-ups.ts'
 import { onAll, runOnHost, until } from '../site/site.ts'
 
 const guardUnit = 'evha-guard-ev-node.service'
@@ -142,8 +142,8 @@ journey(
   'power cut',
   {
     setUps: {
-      units: onHosts(3, { intake, slowDa }),
-      five: onHosts(5, { intake, slowDa }),
+      units: withOldNode(onHosts(3, { intake, slowDa })),
+      five: withOldNode(onHosts(5, { intake, slowDa })),
       upgrade: onHosts(3),
       keepalived: onHosts(3, { intake }),
       outcomes: onHosts(3, { intake }),
@@ -177,6 +177,9 @@ journey(
           await expectExit(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
         },
       )
+
+    // From v1.5.0 on a follower loses no mark, so the guard has nothing to remedy (known-problems.md: 9, 16).
+    const stageOfLostMarks: typeof stage = releaseOfOldNode().has('marksByHash') ? () => {} : stage
 
     stage(
       'the sequencer loses its power while it tries a build that stalls: the old build returns',
@@ -340,7 +343,7 @@ journey(
       },
     )
 
-    stage(
+    stageOfLostMarks(
       'the leader dies between a header and its data, and its successor has not read DA: blocks become final again',
       async (hosts) => {
         const da = slowDaOf(hosts)
@@ -396,7 +399,7 @@ journey(
       },
     )
 
-    stage(
+    stageOfLostMarks(
       'another chain writes to the namespace: check names the false heights, and every member becomes final',
       async (hosts) => {
         const [da, leader, other] = [slowDaOf(hosts), await leaderOf(hosts), await otherChainBeside(hosts)]

@@ -137,16 +137,19 @@ test('without a namespace each start writes to a different one; evha refuses suc
     expect(blockers(readConfig(named))).toEqual([])
   }))
 
-test('environment variables that break the configuration: evha knows each by its name', () =>
+test('environment variables that break the configuration of v1.2.3: evha knows each by its name', () =>
   withScratch(async (scratch) => {
     const { home, place, flags } = await two(scratch)
-    expect(await last(scratch, home, flags, { DA: 'x' })).toBe(said('environment variable DA set'))
-    expect(await last(scratch, home, flags, { DB_PATH: 'x' })).toBe(said('environment variable DB_PATH set'))
+    const old = { EVHA_STANDIN_RELEASE: 'v1.2.3' }
+    expect(await last(scratch, home, flags, { ...old, DA: 'x' })).toBe(said('environment variable DA set'))
+    expect(await last(scratch, home, flags, { ...old, DB_PATH: 'x' })).toBe(
+      said('environment variable DB_PATH set'),
+    )
     // The worst case: a member without its Raft settings signs alone.
     const yaml = join(home, 'config', 'evnode.yaml')
     writeFileSync(yaml, readFileSync(yaml, 'utf8').replace(/^( {2}enable: )false/m, '$1true'))
     expect(readConfig(readFileSync(yaml, 'utf8')).raft.enable).toBe(true)
-    const alone = scratch.start(home, singleFlags(place), { RAFT: 'x' })
+    const alone = scratch.start(home, singleFlags(place), { ...old, RAFT: 'x' })
     expect((await alone.until('produced')).height).toBe(1)
     await alone.stop()
     expect(dangerousNames(['DA', 'DB_PATH', 'RAFT', 'HOME']).map(({ name }) => name)).toEqual([

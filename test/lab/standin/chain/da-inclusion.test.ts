@@ -53,7 +53,9 @@ async function slowDa() {
   return { ...slow, server, route, call, other }
 }
 
-/** A node with three blocks, of which only the second has a transaction. */
+const today = { EVHA_STANDIN_RELEASE: 'v1.6.0' }
+
+/** A node with three blocks, of which only the second has a transaction. It is v1.2.3, which has every fault. */
 function nodeAt({ route }: { readonly route: object }, dir = scratch(), variables = {}) {
   const store = new ChainStore(dir)
   for (const transactions of [[], ['AA=='], []].slice(store.head.height))
@@ -63,7 +65,12 @@ function nodeAt({ route }: { readonly route: object }, dir = scratch(), variable
   const log = { of: () => log, info: say, warn: say, error: say }
   const config = { daNamespace: 'headers', daDataNamespace: 'data', daBlockTimeMs: 10, ...route }
   const node = {
-    ...{ store, key, log, environment: standinEnvironment(variables, 'testapp') },
+    ...{
+      store,
+      key,
+      log,
+      environment: standinEnvironment({ EVHA_STANDIN_RELEASE: 'v1.2.3', ...variables }, 'testapp'),
+    },
     genesis: { chainId: 'test', initialHeight: 1, daStartHeight: 1 },
     settings: { config, daDelayMs: 10, daStartHeight: 0 },
   } as unknown as Node
@@ -132,6 +139,38 @@ test("another chain's header that waits for its data removes the mark of the cha
   void follower.follow()
   await expect.poll(() => follower.store.daMarks.daHeightOf('data', 3)).toBeDefined()
   expect(follower.store.counter('d')).toBe(2)
+})
+
+test("v1.6.0 counts its own blobs in any order and number, and no other chain's", async () => {
+  const da = await slowDa()
+  const follower = nodeAt(da, scratch(), today)
+  await da.other(1, 3)
+  await headersOnly(da)
+  const blobs = await da.call('blob.GetAll', 4, namespaces)
+  await da.call('blob.Submit', blobs.kind === 'ok' ? blobs.value : expect.fail(), {})
+  void follower.follow()
+  await expect.poll(() => follower.store.daMarks.daHeightOf('header', 3)).toBe(5)
+  expect(follower.store.counter('d')).toBe(1)
+  const next = nodeAt(da)
+  next.store.setCounters([[headersKey, 3]])
+  void next.lead()
+  await follower.counts('d', 3)
+})
+
+test('v1.6.0 never submits the blocks that an older release has included wrongly', async () => {
+  const da = await slowDa()
+  const old = nodeAt(da)
+  await da.other(1, 2)
+  const following = old.follow()
+  await old.counts('d', 2)
+  old.stop()
+  await following
+  old.store.close()
+  const upgraded = nodeAt(da, old.dir, today)
+  const before = (await da.landed()).length
+  void upgraded.lead()
+  await upgraded.counts('d', 3)
+  expect((await da.landed()).slice(before)).toMatchObject([{ item: 'header', heights: [3] }])
 })
 
 test('a leader that had not read DA includes nothing, until it follows', async () => {
