@@ -104,7 +104,7 @@ ExecStart=${join(hostFiles(dir).bin, 'ev-reth')} node --chain ${execution.genesi
   --http --http.addr ${eth.hostname} --http.port ${eth.port} \\
   --authrpc.addr ${engine.hostname} --authrpc.port ${engine.port} --authrpc.jwtsecret ${execution.jwtSecretFile} \\
   ${peerFlags(host.address, Number(engine.port) + 1)} ${adminFlags(host)} \\
-  --debug.startup-sync-state-idle \\
+  --debug.startup-sync-state-idle --engine.always-process-payload-attributes-on-canonical-head \\
   --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0
 Restart=on-failure
 RestartSec=1s

@@ -16,6 +16,7 @@ export const clientOptions = {
   // The stand-in always writes each block to the disk before it answers, whatever these options are.
   'engine.persistence-threshold': flag('0'),
   'engine.memory-block-buffer-target': flag('0'),
+  'engine.always-process-payload-attributes-on-canonical-head': { type: 'boolean', default: false },
   // The stand-in has no such cache.
   'engine.cross-block-cache-size': flag(''),
   'http.api': flag('eth,net,web3'),

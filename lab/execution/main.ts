@@ -36,8 +36,7 @@ async function serve(args: readonly string[]): Promise<void> {
       ...clientOptions,
       // ev-reth's option for old states; the stand-in drops the blocks as well.
       'prune.account-history.distance': flag(''),
-      'engine.always-process-payload-attributes-on-canonical-head': { type: 'boolean', default: false },
-      // ev-reth always needs the option above to build on an older block. The stand-in does only with this one.
+      // ev-reth always needs `--engine.always-process-…` to build on an older block. The stand-in does only with this one.
       'client.strict': { type: 'boolean', default: false },
       'client.version': flag('ev-reth-stand-in/v1.0.0'),
     },

@@ -99,8 +99,11 @@ function poolFindings(starts: Starts): Finding[] {
 export const clientStartOn = async (context: CommonContext, host: Host, client: ExecutionClient) =>
   clientStart(await runOk(context, host, findClients()), clientOn(host, client))
 
-/** What a crash of a client costs (node.md: ev-reth), then one note for all that lack a setting. `starts` has them by node name. */
-export function startFindings(starts: Starts): Finding[] {
+/**
+ * What a crash of a client costs (node.md: ev-reth), then one note for all that lack a setting. `starts` has them by node name.
+ * `keepsOut` is the level for flags with which a crash keeps a member out: they block a migration.
+ */
+export function startFindings(starts: Starts, keepsOut = warns): Finding[] {
   const without = (key: keyof ClientStart) =>
     Object.entries(starts).flatMap(([name, start]) => (start?.[key] === false ? [name] : []))
   const [short, stuck, deaf] = [without('keepsHead'), without('goesBack'), without('hearsAtOnce')]
@@ -126,7 +129,7 @@ export function startFindings(starts: Starts): Finding[] {
           'client-loses-blocks',
           first,
           `an execution client that is killed loses its newest blocks (${short.join(', ')})`,
-          'its node ends, starts again and replays them to it',
+          'its node ends, starts again and replays them to it; with the defaults of ev-reth 0.7.0 and later they are about 50',
           withCommand(
             `to keep those blocks, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
             starts,
@@ -137,7 +140,7 @@ export function startFindings(starts: Starts): Finding[] {
     ...stuck
       .slice(0, 1)
       .map((first) =>
-        warns(
+        keepsOut(
           'client-cannot-go-back',
           first,
           `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
@@ -149,7 +152,7 @@ export function startFindings(starts: Starts): Finding[] {
     ...Object.keys(starts)
       .filter((name) => starts[name]?.unwinds)
       .map((name) =>
-        warns(
+        keepsOut(
           'client-unwinds',
           name,
           'a restart of its node can erase all blocks of its execution client',

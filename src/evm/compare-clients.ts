@@ -12,9 +12,13 @@ import {
 } from '../evnode/client-rules.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
 import { objectOr } from '../evnode/json.ts'
+import { endsOnRefusal, refusesEarlyFinality, whyNodeEnds } from '../evnode/reth/fits-node.ts'
+import { upgradeCure } from '../evnode/version.ts'
+import { binaryOn } from '../host/binary.ts'
 import { blocks, type Finding, notes, warns } from '../step/finding.ts'
 import { orNull, runOk } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
+import { type ClientProgram, clientProgram, programInWords } from './client-program.ts'
 import { clientOn } from './execution.ts'
 import { printClientFile, type RunningClient, runningClient } from './install/running-client.ts'
 import { askClientAdmin, type MeshClient } from './mesh/survey.ts'
@@ -23,6 +27,9 @@ import { askClientAdmin, type MeshClient } from './mesh/survey.ts'
 export interface ClientRules {
   readonly name: string
   readonly version: Settings | null
+  readonly program: ClientProgram | null
+  /** Its node is too old for it. */
+  readonly endsNode: boolean
   /** The `config` of its chain spec in the process, and in the file. */
   readonly loaded: Settings | null
   readonly written: Settings | null
@@ -58,9 +65,15 @@ async function rulesOf(
     ]),
     runningClient(context, host, clientOn(host, client)),
   ])
+  const said = typeof version === 'string' ? version : null
+  const node = refusesEarlyFinality(said ?? '')
+    ? await orNull(context, () => binaryOn(context, host, host.spec.binary))
+    : null
   return {
     name,
-    version: typeof version === 'string' ? { version: releaseIn(version) } : null,
+    version: said === null ? null : { version: releaseIn(said) },
+    program: said === null || running === null ? null : await clientProgram(context, host, running, said),
+    endsNode: node !== null && endsOnRefusal(node),
     loaded: flattened(loaded),
     written: flattened((await writtenSpec(context, host, running))?.['config']),
     fork: lastFork(forks),
@@ -77,8 +90,23 @@ export async function compareClients(
   return ruleFindings(await Promise.all(answering.map((one) => rulesOf(context, one, client))))
 }
 
+/** Among the clients that name the same version and platform. */
+function otherPrograms(all: readonly ClientRules[]) {
+  const kindOf = ({ version, program }: ClientRules) => `${version?.['version']} ${program?.platform}`
+  return [...new Set(all.map(kindOf))].flatMap((kind) =>
+    outliers(
+      all
+        .filter((one) => kindOf(one) === kind)
+        .map(({ name, program }) => [name, program && { "its program's sha256": programInWords(program) }]),
+    ),
+  )
+}
+
+/** The evidence of a finding about two programs of one version. */
+export const ofPrograms = "the sha256 of each client's program; ev-reth's version names only reth"
+
 export function ruleFindings(all: readonly ClientRules[]): Finding[] {
-  const differing = (part: Exclude<keyof ClientRules, 'name'>) =>
+  const differing = (part: 'version' | 'written' | 'fork' | 'flags') =>
     outliers(all.map((one) => [one.name, one[part]]))
   // Versions differ in the defaults that they print, so only forks and written keys count.
   const counts = ([key]: readonly [string, string]) =>
@@ -116,8 +144,10 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
           'the file that --chain names',
         ),
       ),
-    ...(['version', 'flags'] as const)
-      .flatMap((part) => differing(part).map((one) => ({ ...one, part })))
+    ...(['version', 'program', 'flags'] as const)
+      .flatMap((part) =>
+        (part === 'program' ? otherPrograms(all) : differing(part)).map((one) => ({ ...one, part })),
+      )
       .map(({ name, says, part }) =>
         warns(
           'client-build-differs',
@@ -129,7 +159,19 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
               ? 'evha restart RUNBOOK --client-flag FLAG=VALUE'
               : 'evha restart RUNBOOK --client-binary FILE; for containers give --client-image NAME',
           ),
-          'web3_clientVersion, and the command line of each client',
+          part === 'program' ? ofPrograms : 'web3_clientVersion, and the command line of each client',
+        ),
+      ),
+    ...all
+      .filter(({ endsNode }) => endsNode)
+      .map(({ name, version }) =>
+        warns(
+          'binary-old',
+          name,
+          'its node is too old for its execution client',
+          whyNodeEnds,
+          `${upgradeCure}, then: evha restart RUNBOOK --binary FILE; for containers give --image NAME`,
+          `web3_clientVersion is ${version?.['version']}`,
         ),
       ),
     ...all

@@ -67,6 +67,8 @@ const dropped = [
   networkFlags.ipcPath,
   networkFlags.config,
   '--auth-ipc.path',
+  // reth refuses it beside the new host's own `--authrpc.jwtsecret`.
+  '--authrpc.jwtsecret-hex',
   '--peers-file',
   '--txpool.transactions-backup',
 ]

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { clientStart, clientStartedMs, startFindings } from '../../src/evm/client-start.ts'
 import { clientProcess, findClients, publishedPort } from '../../src/host/client/process.ts'
+import { blocks } from '../../src/step/finding.ts'
 import { poolRows } from '../../src/steps/migrate/gates/join-pools.ts'
 import { locally } from '../host/locally.ts'
 
@@ -102,6 +103,16 @@ test('each client that lacks a setting gets one note, and an unseen client gets 
     ['warns', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
     ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
   ])
+})
+
+test('the flags with which a crash keeps a member out can block, and no others', () => {
+  const worst = { keepsHead: false, goesBack: false, hearsAtOnce: false, unwinds: true } as const
+  const found = startFindings({ 'node-1': { ...worst, poolChanges: [slots] } }, blocks)
+  expect(found.flatMap(({ level, id }) => (level === 'blocks' ? id : []))).toEqual([
+    'client-cannot-go-back',
+    'client-unwinds',
+  ])
+  expect(found.find(({ id }) => id === 'client-loses-blocks')?.why).toContain('about 50')
 })
 
 test('a client that unwinds gets a warning, and no fix asks for that flag', () => {

@@ -2,11 +2,14 @@ import { expect, test } from 'vitest'
 import { type ClientRules, ruleFindings } from '../../src/evm/compare-clients.ts'
 import { forecast, specRows } from '../../src/evm/upgrade/spec-rows.ts'
 import { flattened, lastFork, queuedSenders } from '../../src/evnode/client-rules.ts'
+import { refusesEarlyFinality } from '../../src/evnode/reth/fits-node.ts'
 import { withClientFlags, withService } from '../../src/evnode/unit/edit-flags.ts'
 
 const spec = { chainId: '1', pragueTime: '0' }
 const usual = {
   version: { version: 'reth/v2' },
+  program: { platform: 'x86', sha256: 'aa' },
+  endsNode: false,
   loaded: spec,
   written: spec,
   fork: { forkId: '0x1' },
@@ -25,6 +28,9 @@ test.each<[string, Partial<ClientRules>, string[]]>([
     ['blocks client-rules-differ', 'notes client-rules-unknown'],
   ],
   ['its version', { version: { version: 'reth/v1' } }, ['warns client-build-differs']],
+  ['its program alone', { program: { platform: 'x86', sha256: 'bb' } }, ['warns client-build-differs']],
+  ['its platform', { program: { platform: 'arm', sha256: 'bb' } }, []],
+  ['the age of its node', { endsNode: true }, ['warns binary-old']],
   ['a flag', { flags: { '--builder.gaslimit': '1' } }, ['warns client-build-differs']],
 ])('the first of three clients differs in %s', (_, own, found) => {
   const all = [
@@ -75,6 +81,9 @@ test.each([
   [evolve({ contractSizeLimit: 9, contractSizeLimitActivationHeight: 9 }), 900],
   [evolve({ deployAllowlist: [] }), never],
   [evolve({ deployAllowlist: ['0x1'], deployAllowlistActivationHeight: 9 }), 900],
+  [evolve({ deployAllowlistAdmin: '0x1' }), 0],
+  [evolve({ deployAllowlistAdmin: '0x1', deployAllowlistActivationHeight: 9 }), 900],
+  [evolve({ deployAllowlistAdmin: '0x00', deployAllowlistActivationHeight: 9 }), never],
   [evolve(control), 900],
   [evolve({ ...control, initialNextProposer: '0x2' }), 0],
   [{ osakaTime: '70', ...evolve({ baseFeeElasticityMultiplier: 4 }) }, 0],
@@ -89,6 +98,23 @@ test.each([
   ['no rule any more', {}, 900],
 ])('a rule that is scheduled already gets %s', (_, next, ms) => {
   expect(forecast([evolve(sink)], evolve(next), chain).inMs).toBe(ms)
+})
+
+test('an admin without a list keeps the rule on, so its height and the loss of its list count', () => {
+  const admin = { deployAllowlistAdmin: '0x1', deployAllowlistActivationHeight: 9 }
+  const from = (old: object, next: object) => forecast([evolve(old)], evolve(next), chain).inMs
+  expect(from(admin, { ...admin, deployAllowlistActivationHeight: 5 })).toBe(500)
+  expect(from({ ...admin, deployAllowlist: ['0x2'] }, admin)).toBe(900)
+})
+
+test.each([
+  ['reth/v2.5.0-05ba481/x86_64-unknown-linux-gnu', false],
+  ['reth/v2.8.0-05ba481/x86_64-unknown-linux-gnu', true],
+  ['Reth Version: 2.10.0\nCommit SHA: 05ba481', true],
+  ['reth/v3.0.0', true],
+  ['Geth/v2.9.0', false],
+])('the client %j needs a node that survives a refusal: %j', (said, needs) => {
+  expect(refusesEarlyFinality(said)).toBe(needs)
 })
 
 test('the gate says for each key when it applies', () => {

@@ -37,6 +37,12 @@ test("a unit's wildcards and peers stay, and its host's address becomes the new 
   )
 })
 
+test.each(['--authrpc.jwtsecret-hex c0ffee', '--authrpc.jwtsecret-hex=c0ffee'])(
+  "the new host's own secret takes the place of %s",
+  (flag) =>
+    expect(moved(`node ${flag}`, false)).toBe(`node ${files} --http.addr 127.0.0.1 --http.port 18545`),
+)
+
 test('no identity and no directory of the other host is taken over', () => {
   const line =
     '--datadir /old node --p2p-secret-key /old/key --p2p-secret-key-hex=c0ffee --datadir.static-files /old/s --log.file.directory /old/l --ipcpath /old/i'

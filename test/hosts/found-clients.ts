@@ -28,7 +28,8 @@ After=network-online.target
 ExecStart=/usr/local/bin/ev-reth node --chain ${genesisFile} --datadir ${dataDir} \\
   --http --http.addr ${new URL(ethUrlOf(host)).hostname} --http.port 8545 \\
   ${peerFlags(new URL(ethUrlOf(host)).hostname, 30303)} --ipcpath /run/reth.ipc \\
-  --authrpc.addr 127.0.0.1 --authrpc.port 8551 --authrpc.jwtsecret ${jwtSecretFile}
+  --authrpc.addr 127.0.0.1 --authrpc.port 8551 --authrpc.jwtsecret ${jwtSecretFile} \\
+  --engine.always-process-payload-attributes-on-canonical-head
 Restart=on-failure
 RestartSec=1s
 

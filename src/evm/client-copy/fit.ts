@@ -8,6 +8,7 @@ import { pruningInWords, pruningOf } from '../../evnode/reth/pruning.ts'
 import { rethFiles } from '../../evnode/reth-network.ts'
 import { orNull, runExact } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
+import { type ClientProgram, clientProgram, programInWords } from '../client-program.ts'
 import { clientOn, executionOn } from '../execution.ts'
 import { printClientFile, type RunningClient, runningClient } from '../install/running-client.ts'
 import { readClientFile } from '../mesh/commands.ts'
@@ -20,6 +21,7 @@ import { askClientAdmin, surveyClients } from '../mesh/survey.ts'
 export interface Layout {
   readonly name: string
   readonly version: string | null
+  readonly program: ClientProgram | null
   readonly pruning: Settings | null
   /** A flag that puts a part of the data outside of the data directory; '' without one. */
   readonly splitBy: string
@@ -42,7 +44,8 @@ export async function layoutOf(
   ])
   return {
     name: host.spec.name,
-    version,
+    version: version === null ? null : releaseIn(version),
+    program: await clientProgram(context, host, running, version ?? ''),
     pruning: toml === null ? null : pruningOf(words, toml),
     splitBy: words.find((word) => word.startsWith('--datadir.'))?.replace(/=.*/s, '') ?? '',
   }
@@ -50,11 +53,11 @@ export async function layoutOf(
 
 async function versionOf(context: NodesContext, host: Host, client: ExecutionClient): Promise<string | null> {
   const answer = await executionOn(context, host, clientOn(host, client), 3_000)?.version()
-  if (answer?.kind === 'ok') return releaseIn(answer.value)
+  if (answer?.kind === 'ok') return answer.value
   // Its socket answers also when `web3` is not in `--http.api`.
   const [one] = await surveyClients({ ...context, nodes: [host], others: [] }, client)
   const [said] = one === undefined ? [] : await askClientAdmin(context, one, [['web3_clientVersion']])
-  return typeof said === 'string' ? releaseIn(said) : null
+  return typeof said === 'string' ? said : null
 }
 
 /** A client that is down, or not installed yet, counts as one like the source's. null when that does not run either. */
@@ -85,6 +88,11 @@ export function whyUnfit(donor: Layout, taker: Layout): WhyNot | null {
   if (donor.version !== taker.version)
     return new WhyNot(
       `the client of ${donor.name} is ${donor.version}, and that of ${taker.name} is ${taker.version}`,
+    )
+  const [given, own] = [donor.program, taker.program]
+  if (given !== null && own?.platform === given.platform && own.sha256 !== given.sha256)
+    return new WhyNot(
+      `the client of ${donor.name} is another build than that of ${taker.name}: sha256 ${programInWords(given)} and ${programInWords(own)}`,
     )
   return otherPruning(`the client of ${donor.name}`, donor.pruning ?? {}, taker)
 }

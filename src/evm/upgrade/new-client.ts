@@ -41,6 +41,8 @@ export interface NewClient {
   readonly newImage?: PinnedImage
   /** The `config` of its present chain spec, if that changes. */
   readonly rules?: Settings
+  /** What a new program prints for `--version`; absent without one, and in older journals. */
+  readonly version?: string
 }
 
 interface TextFile {
@@ -104,8 +106,12 @@ export async function installNewClient(
   ]
   if (newImage !== undefined) await shareImage(context, host, newImage)
   await installBeside(context, host, files, program)
-  if (binary !== undefined) await tryProgram(context, host, running, `${program}.evha-new`)
+  const version =
+    binary !== undefined
+      ? await tryProgram(context, host, running, `${program}.evha-new`)
+      : image && (await versionInImage(context, host, running, edit.image ?? image))
   return {
+    ...(version ? { version: version.slice(0, 200) } : {}),
     unit,
     ...(runs.kind === 'host' ? {} : { container: runs.name }),
     restart: compose === null ? restartUnit(unit).argv : composeUp(compose),
@@ -157,21 +163,35 @@ async function installBeside(
   )
 }
 
-/** As the client's user, who may own the directory, and could put another file there. */
+/** Returns its version. It runs as the client's user, who may own the directory, and could put another file there. */
 async function tryProgram(
   context: CommonContext,
   host: Host,
   { runs }: RunningClient,
   path: string,
-): Promise<void> {
-  if (context.dryRun || runs.kind !== 'host') return
-  const { exitCode, stderr } = await runCommand(
+): Promise<string> {
+  if (context.dryRun || runs.kind !== 'host') return ''
+  const { exitCode, stdout, stderr } = await runCommand(
     context,
     host,
     reads('try the new client', ['runuser', '-u', runs.user, '--', path, '--version']),
   )
   if (exitCode !== 0)
     throw refusal(host, `the new client does not run there: ${whyIn(stderr)}`, 'give a build for that host')
+  return stdout
+}
+
+/** '' for an image that has its program in another place than the present one. */
+async function versionInImage(
+  context: CommonContext,
+  host: Host,
+  { program }: RunningClient,
+  image: string,
+): Promise<string> {
+  if (context.dryRun) return ''
+  const run = ['--rm', '--network', 'none', '--entrypoint', program, image, '--version']
+  const ask = reads("ask the new client's version", ['docker', 'run', ...run], { timeoutMs: 120_000 })
+  return (await runCommand(context, host, ask)).stdout
 }
 
 /** The unit may name a link to the program, or a shell. */

@@ -20,14 +20,15 @@ export interface SpecChange {
   readonly because: string
 }
 
-/** Evolve's rules: the key that switches each one on, and the key of its first block, which is 0 when absent. */
+/** Evolve's rules: the key of the first block of each, which is 0 when absent, and the keys that each switch it on. */
 const evolveRules = [
-  ['baseFeeSink', 'baseFeeRedirectActivationHeight'],
-  ['mintAdmin', 'mintPrecompileActivationHeight'],
-  ['proposerControlAdmin', 'proposerControlActivationHeight'],
-  ['contractSizeLimit', 'contractSizeLimitActivationHeight'],
-  ['deployAllowlist', 'deployAllowlistActivationHeight'],
-].map(([value, height]) => ({ value: `evolve.${value}`, height: `evolve.${height}` }))
+  ['baseFeeRedirectActivationHeight', 'baseFeeSink'],
+  ['mintPrecompileActivationHeight', 'mintAdmin'],
+  ['proposerControlActivationHeight', 'proposerControlAdmin'],
+  ['contractSizeLimitActivationHeight', 'contractSizeLimit'],
+  // From ev-reth 0.6.0 on, an admin without a list lets nobody deploy.
+  ['deployAllowlistActivationHeight', 'deployAllowlist', 'deployAllowlistAdmin'],
+].map(([height, ...values]) => ({ height: `evolve.${height}`, values: values.map((one) => `evolve.${one}`) }))
 
 const withoutSchedule =
   /^(chainId|terminalTotalDifficulty|evolve\.(baseFeeMaxChangeDenominator|baseFeeElasticityMultiplier|initialBaseFeePerGas))$/
@@ -43,7 +44,7 @@ export const specChanges = (before: Settings, after: Settings): SpecChange[] =>
   changedKeys(before, after).map((key) => ({ key, ...judge(key, [before, after]) }))
 
 function judge(key: string, specs: Specs): Judged {
-  const rule = evolveRules.find(({ value, height }) => key === value || key === height)
+  const rule = evolveRules.find(({ values, height }) => values.includes(key) || key === height)
   if (rule !== undefined) return ofEvolveRule(rule, specs)
   if (key === firstProposer) return ofFirstProposer(specs)
   if (withoutSchedule.test(key))
@@ -79,9 +80,10 @@ function valueIn(spec: Settings, key: string): string | undefined {
   return value === '[]' || (/(Admin|Proposer)$/.test(key) && /^0x0+$/.test(value)) ? undefined : value
 }
 
-function ofEvolveRule({ value, height }: (typeof evolveRules)[number], specs: Specs): Judged {
+function ofEvolveRule({ values, height }: (typeof evolveRules)[number], specs: Specs): Judged {
   const [old, next] = specs.map((spec) => {
-    const set = valueIn(spec, value)
+    const each = values.map((key) => valueIn(spec, key))
+    const set = each.every((one) => one === undefined) ? undefined : each.join(' ')
     return { set, from: set === undefined ? never : momentIn(spec[height] ?? '0') }
   })
   if (old === undefined || next === undefined || (old.set === next.set && old.from === next.from))

@@ -7,13 +7,17 @@ import { again } from '../../cluster/member/version/install-binary.ts'
 import {
   clientChangeInWords,
   installClients,
+  type NewBuilds,
   type NewClients,
+  refuseOldNode,
   specForecast,
 } from '../../cluster/member/version/install-clients.ts'
-import { clientOn } from '../../evm/execution.ts'
+import { clientOn, executionOn } from '../../evm/execution.ts'
 import { restartClient, seeNewClient } from '../../evm/upgrade/restart-client.ts'
 import { specRows } from '../../evm/upgrade/spec-rows.ts'
+import type { Build } from '../../evnode/version.ts'
 import type { GateEvidence } from '../../step/facts.ts'
+import { onEach } from '../../step/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step/step.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 
@@ -29,14 +33,30 @@ function clientIn(context: Context, host: Host) {
   return clientOn(host, own)
 }
 
-export const installMemberClients = (context: Context, images: ChosenImages): Promise<NewClients> =>
-  installClients(
+export async function installMemberClients(
+  context: Context,
+  images: ChosenImages,
+  builds: NewBuilds,
+): Promise<NewClients> {
+  const { client } = askedOf(context)
+  if ((client?.binary ?? client?.image) === undefined)
+    await onEach(context.nodes, (host) => refuseOlderNode(context, host, builds[host.spec.name]))
+  return installClients(
     context,
     context.nodes,
     (host) => clientIn(context, host),
-    askedOf(context).client,
+    client,
     images.client,
+    builds,
   )
+}
+
+/** A new build of the node must fit the client that stays. */
+async function refuseOlderNode(context: Context, host: Host, build?: Build | null): Promise<void> {
+  if (!build || fact(context, 'check').clients?.[host.spec.name] === undefined) return
+  const version = await executionOn(context, host, clientIn(context, host), 3_000)?.version()
+  if (version?.kind === 'ok') await refuseOldNode(context, host, version.value, build)
+}
 
 /** Throws when new rules would apply before the last member has them. */
 export function clientRows(context: Context, head: number): GateEvidence['evidence'] {

@@ -113,7 +113,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       ...(isOnlyPolling ? { isOnlyPolling } : {}),
       ...(units.length === 0 ? {} : { units }),
       ...((image ?? client?.image) === undefined ? {} : { images }),
-      ...(await installMemberClients(context, images)),
+      ...(await installMemberClients(context, images, builds)),
     }
   },
   verify: (_context, measured) =>

@@ -1,12 +1,13 @@
 // The choice of a donor among processes of the stand-in client, with the real shell programs.
 
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { withDonor } from '../../../src/check/preflight/clients/client-copy-findings.ts'
 import { findDonor, whyTooLarge } from '../../../src/evm/client-copy/donor.ts'
-import { type Layout, whySnapshotUnfit, whyUnfit } from '../../../src/evm/client-copy/fit.ts'
+import { type Layout, layoutOfTaker, whySnapshotUnfit, whyUnfit } from '../../../src/evm/client-copy/fit.ts'
 import { usualClient } from '../../../src/evnode/execution.ts'
 import { runLocal } from '../../../src/remote/local.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
@@ -87,16 +88,33 @@ test('a donor has the version and the pruning of the client that gets its data',
   ])
 })
 
-const usual: Layout = { name: 'a', version: 'reth/v2', pruning: {}, splitBy: '' }
+const usual: Layout = {
+  name: 'a',
+  version: 'reth/v2',
+  program: { platform: 'x86', sha256: 'aa' },
+  pruning: {},
+  splitBy: '',
+}
 
 test.each<[Partial<Layout>, RegExp]>([
   [{ version: null }, /b does not name its version/],
+  [{ program: { platform: 'x86', sha256: 'bb' } }, /is another build than that of/],
   [{ pruning: null }, /reth.toml of b cannot be read/],
   [{ splitBy: '--datadir.static-files' }, /b keeps a part of its data elsewhere/],
 ])('a client with %o is neither donor nor taker', (own, why) => {
   const other = { ...usual, ...own, name: 'b' }
   expect(whyUnfit(usual, other)?.why).toMatch(why)
   expect(whyUnfit(other, usual)?.why).toMatch(why)
+})
+
+test('builds for two platforms are compared by their versions alone', () => {
+  expect(whyUnfit(usual, { ...usual, program: { platform: 'arm', sha256: 'bb' } })).toBeNull()
+})
+
+test("a client's program is the one that its process runs", async () => {
+  const host = await hostWith('a')
+  const layout = await layoutOfTaker(contextOf(host, []), host, usualClient)
+  expect(layout?.program?.sha256).toBe(hash('sha256', readFileSync(process.execPath)))
 })
 
 test('a snapshot of a client that prunes otherwise is refused too', async () => {

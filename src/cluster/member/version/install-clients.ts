@@ -7,9 +7,13 @@ import { type ChainNow, forecast, type SpecForecast } from '../../../evm/upgrade
 import { flattened, type Settings } from '../../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { objectOr } from '../../../evnode/json.ts'
+import { endsOnRefusal, refusesEarlyFinality, whyNodeEnds } from '../../../evnode/reth/fits-node.ts'
+import type { Build } from '../../../evnode/version.ts'
+import { binaryOn } from '../../../host/binary.ts'
 import type { ImageOnHost } from '../../../host/container/image.ts'
 import { onEach } from '../../../step/run-command.ts'
 import type { Host, StepContext } from '../../../step/step.ts'
+import { pointless } from '../../found.ts'
 import { type AskedVersion, readAskedBinary } from './install-binary.ts'
 
 export interface AskedClient extends AskedVersion {
@@ -17,30 +21,50 @@ export interface AskedClient extends AskedVersion {
   readonly flags: readonly string[]
 }
 
+export type NewBuilds = Readonly<Record<string, Build | null>>
+
 export interface NewClients {
   readonly clients?: Readonly<Record<string, NewClient>>
   /** The `config` of a new chain spec. */
   readonly rules?: Settings
 }
 
-/** Installs the new files beside the present ones; no client is restarted. */
+/** Installs the new files beside the present ones; no client is restarted. `builds` are the new ones of the nodes. */
 export async function installClients(
   context: StepContext,
   hosts: readonly Host[],
   clientOf: (host: Host) => ExecutionClient,
   asked: AskedClient | undefined,
   found: ImageOnHost | undefined,
+  builds: NewBuilds = {},
 ): Promise<NewClients> {
   if (asked === undefined) return {}
   const [binary, spec] = await Promise.all(
     [asked.binary, asked.spec].map((file) => file && readAskedBinary(context, file)),
   )
-  const clients = await onEach(hosts, (host) =>
-    installNewClient(context, host, clientOf(host), { ...asked, binary, spec }, found),
-  )
+  const clients = await onEach(hosts, async (host) => {
+    const installed = await installNewClient(context, host, clientOf(host), { ...asked, binary, spec }, found)
+    await refuseOldNode(context, host, installed.version ?? '', builds[host.spec.name])
+    return installed
+  })
   return spec === undefined
     ? { clients }
     : { clients, rules: flattened(objectOr(spec.toString('utf8'))?.['config']) ?? {} }
+}
+
+/** Throws when the node would be too old for a client of that version. Without a new build the node keeps its present one. */
+export async function refuseOldNode(
+  context: StepContext,
+  host: Host,
+  clientVersion: string,
+  build?: Build | null,
+): Promise<void> {
+  if (!refusesEarlyFinality(clientVersion)) return
+  if (!endsOnRefusal(build ?? (await binaryOn(context, host, host.spec.binary)))) return
+  throw pointless(
+    `${host.spec.name}: its node would be too old for its execution client: ${whyNodeEnds}`,
+    `nothing was restarted; \`evha abort\` ends this restart. Upgrade the node before the client, with \`evha restart RUNBOOK --binary FILE\` or \`--image NAME\`; on a way back the client comes first`,
+  )
 }
 
 export const specForecast = ({ clients = {}, rules = {} }: NewClients, chain: ChainNow): SpecForecast =>
