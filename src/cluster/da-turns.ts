@@ -2,7 +2,13 @@ import { duration } from '../base/time-words.ts'
 import { byRestart, type DaAccess, inspectAccess, slowestMs, submitBlockerIn } from '../chain/da/access.ts'
 import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
 import { daHostPort } from '../chain/da/outlook.ts'
-import { highest, progressOf, untilFollowersRead, untilSubmitted } from '../chain/da/progress.ts'
+import {
+  highest,
+  progressOf,
+  untilCountedAreSubmitted,
+  untilFollowersRead,
+  untilSubmitted,
+} from '../chain/da/progress.ts'
 import { type DaContext, ownRoute } from '../chain/da/route.ts'
 import { lastBlobsOn } from '../chain/da/stalls.ts'
 import { isPolled } from '../evnode/config/da-polling.ts'
@@ -94,6 +100,23 @@ export async function beforeLeaderLeaves(context: DaContext, cluster: Led, again
   if (behind.length > 0)
     context.tell(
       `the DA-included height of ${behind.join(', ')} does not catch up; \`evha check RUNBOOK\` says why`,
+    )
+}
+
+/** Before each member of an upgrade. Throws while a member would skip blocks that DA lacks, if it led with the new build. */
+export async function beforeNewBuild(context: DaContext, cluster: Led): Promise<void> {
+  if (context.dryRun || cluster.leader === '') return
+  const leader = leaderIn(cluster)
+  const missing = await untilCountedAreSubmitted(
+    context,
+    cluster.members,
+    leader,
+    await configOn(context, leader),
+  )
+  if (missing !== null)
+    throw stuck(
+      `${missing.why}; with ev-node v1.5.0 or later that member would never submit it`,
+      'let the leader submit first: `evha check RUNBOOK` says what stops it. Then `evha resume`',
     )
 }
 

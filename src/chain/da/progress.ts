@@ -107,6 +107,28 @@ export async function untilSubmitted(
       )
 }
 
+/**
+ * Waits until the leader itself has submitted every block that a member counts as included; null when it has. A follower
+ * may have counted another chain's blobs, and from ev-node v1.5.0 on it never submits a block that it counts.
+ */
+export async function untilCountedAreSubmitted(
+  context: CommonContext,
+  members: readonly Host[],
+  leader: Host,
+  pace: Parameters<typeof untilSubmitted>[3],
+): Promise<WhyNot | null> {
+  const [most] = (await progressOf(context, members)).sort((a, b) => b.counted - a.counted)
+  if (most === undefined) return null
+  const missing = await untilSubmitted(context, [leader], most.counted, pace)
+  // A leader that waits for a full blob has not been waited for.
+  const headers = await counterOf(context, leader, counterKeys.submitted)
+  return missing === null && (headers ?? most.counted) >= most.counted
+    ? null
+    : new WhyNot(
+        `${most.host.spec.name} counts block ${most.counted} as included, but the leader has not submitted it`,
+      )
+}
+
 /** A follower whose included height stays for so many DA blocks has stopped catching up. */
 const risesWithinDaBlocks = 10
 /** A follower that polls may stay this far behind the best member, by the phases of its two timers. */

@@ -1,4 +1,4 @@
-import { beforeLeaderLeaves, mustSubmit } from '../../cluster/da-turns.ts'
+import { beforeLeaderLeaves, beforeNewBuild, mustSubmit } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
 import { turnOf } from '../../cluster/turn.ts'
@@ -35,6 +35,8 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
       )
     const left = askedNodes(context, leader).filter(({ spec }) => mustMove || !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]
+    const { binary, image } = askedOf(context)
+    if (next !== undefined && (binary ?? image) !== undefined) await beforeNewBuild(context, cluster)
     if (next?.spec.name === leader) await beforeLeaderLeaves(context, cluster)
     const turn = await turnOf(context, next ?? null, leader, context.source)
     const reboots = reboot && next !== undefined && !over.includes(next.spec.name)
