@@ -177,6 +177,9 @@ export const pollsSince = 'v1.1.4'
 /** Whether a build follows DA without a WebSocket. */
 export const canPoll = (build: Build): boolean => isAtLeast(build, pollsSince)
 
+/** Whether a build may lose blocks when it subscribes to DA (known-problems.md: 10). */
+export const needsPolling = (build: Build): boolean => !isAtLeast(build, 'v1.5.0')
+
 /**
  * The problem of a binary; null when none is known. `start --help` decides, because some builds report the versions of
  * other modules, or none (node.md: Version). `known` are the flags of `askedFlags` in its output, null when it lists

@@ -27,7 +27,14 @@ import {
   shown,
 } from '../../src/evnode/client-rules.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
-import { addressFor, isPolled, plainAddress, polledAddress } from '../../src/evnode/config/da-polling.ts'
+import {
+  addressFor,
+  hasOwnLogin,
+  isPolled,
+  plainAddress,
+  polledAddress,
+  pollingLogsKey,
+} from '../../src/evnode/config/da-polling.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
@@ -59,6 +66,7 @@ import {
 import { readLogLine } from '../../src/evnode/log/line.ts'
 import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
+import { refusesEarlyFinality } from '../../src/evnode/reth/fits-node.ts'
 import { pruningOf } from '../../src/evnode/reth/pruning.ts'
 import { enodeOf, idOfSecret, idsIn, peersIn, portIn, selfIn } from '../../src/evnode/reth-network.ts'
 import { spliced, trustedNodesIn, withOwnNodes } from '../../src/evnode/reth-settings.ts'
@@ -184,6 +192,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['configValues', (text) => [...configValues(text)], yaml],
   ['withValuesOf', (text) => withValuesOf(yaml, text, ['node.aggregator', 'da.address']), yaml],
   ['polledAddress', (text) => isPolled(polledAddress(text)), 'wss://da.example/key'],
+  ['pollingLogsKey', (text) => [pollingLogsKey(text), hasOwnLogin(text)], 'https://me@da/key'],
   ['addressFor', (text) => plainAddress(addressFor(text, true)), 'http://da:7980'],
   ['unitForDaAddress', (text) => unitForDaAddress(parseUnit(text), text, 'http://poll@da'), unit],
   ['withKeyIn', (text) => mergeConfig(yaml, withKeyIn(text)), '/var/lib/node'],
@@ -246,6 +255,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     (text) => [clientNeeds(text.split(' ')), ownClientWords(text.split(' '), newClient)],
     'node --chain /g.json --metrics 0.0.0.0:9001 --ws.addr=10.0.0.1 --nat extip:1.2.3.4',
   ],
+  ['refusesEarlyFinality', refusesEarlyFinality, 'reth/v2.8.0-05ba481/x86_64'],
   ['versionInWords', (version) => versionInWords({ version, knownFlags: null }), 'evolve version: v1.1.3'],
   ['newerThanTested', (version) => newerThanTested({ version, knownFlags: null }), 'evolve version: v1.1.3'],
   ['counterIn', (text) => counterIn({ value: text }), 'AQAAAAAAAAA='],

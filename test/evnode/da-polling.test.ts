@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
 import { mergeConfig } from '../../src/evnode/config/config.ts'
-import { isPolled, plainAddress, polledAddress } from '../../src/evnode/config/da-polling.ts'
+import {
+  addressFor,
+  isPolled,
+  plainAddress,
+  polledAddress,
+  pollingLogsKey,
+} from '../../src/evnode/config/da-polling.ts'
 import { unitForDaAddress } from '../../src/evnode/unit/da-address.ts'
 import { unitMode } from '../../src/evnode/unit/mode.ts'
 import { parseUnit } from '../../src/evnode/unit/unit.ts'
@@ -20,6 +26,26 @@ test.each([
 test("only evha's own user name is taken out", () => {
   const addresses = ['https://poll@da/a@b', 'http://poll:pw@da', 'http://poll@me@da', 'ws://da']
   expect(addresses.map(plainAddress)).toEqual(['https://da/a@b', ...addresses.slice(1)])
+})
+
+test('a member that subscribes gets an address with which it starts while DA is down', () => {
+  const addresses = ['ws://da:26658', 'wss://da/k3y', 'http://poll@da']
+  expect(addresses.map((one) => addressFor(one, false))).toEqual([
+    'http://da:26658',
+    'https://da/k3y',
+    'http://da',
+  ])
+})
+
+test.each([
+  ['https://da/k3y', true],
+  ['wss://da?key=k3y', true],
+  ['https://poll@da/k3y', true],
+  ['http://da:7980/', false],
+  // The node logs this one by itself.
+  ['https://me:pw@da/k3y', false],
+])("with evha's user name %s would put a key into the log: %j", (address, logs) => {
+  expect(pollingLogsKey(address)).toBe(logs)
 })
 
 test.each([

@@ -1,5 +1,5 @@
 import { duration } from '../../base/time-words.ts'
-import { addressFor, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
+import { addressFor, isPolled } from '../../evnode/config/da-polling.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
 import { daTarget, daTrips, isDenied, isReadOnly, isSyncing, isUntrusted, wordsOf } from '../../evnode/da.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
@@ -18,8 +18,7 @@ import {
   tokenFindings,
 } from './outlook.ts'
 import { daPlaceOf, isLocalDa, isOnHost, localDaInWords } from './places.ts'
-import { buildCannotPoll, limitFindings, loginRefused, takesLogin } from './polling.ts'
-import { limitOf, pollsBehind } from './request-limit.ts'
+import { buildCannotPoll, choosePolling } from './polling.ts'
 import { type DaContext, ownRoute } from './route.ts'
 
 /** The answers of one host's DA node, and what is wrong with them. */
@@ -292,21 +291,16 @@ export async function inspectRoutes(
   producer?: string,
 ): Promise<Routes> {
   const failed: Finding[] = []
-  const isAble = build !== null && canPoll(build)
   const seen = await Promise.all(
     hosts.map((host) =>
       tried(failed, host, async () => {
         const route = { ...(await given(host)), ...(await ownRoute(context, host)) }
         if (route.daAddress === '') return null
-        const takes = isAble && (await takesLogin(context, host, route))
-        const polled = { ...route, daAddress: polledAddress(route.daAddress) }
-        const limit = takes ? await limitOf(context, host, polled) : null
-        const polls = takes === true && pollsBehind(limit, route.daAddress, isPolled(route.daAddress))
+        const { polls, findings } =
+          build === null ? { polls: false, findings: [] } : await choosePolling(context, host, route, build)
         const daAddress = addressFor(route.daAddress, polls)
         const access = await inspectAccess(context, host, { ...route, daAddress }, inRunbook)
-        const refused = isAble && takes === false ? [loginRefused(host.spec.name, route)] : []
-        const limited = limitFindings(host.spec.name, daAddress, limit)
-        return { ...access, findings: [...access.findings, ...refused, ...limited] }
+        return { ...access, findings: [...access.findings, ...findings] }
       }),
     ),
   )
@@ -317,7 +311,7 @@ export async function inspectRoutes(
       ...failed,
       ...all.flatMap(({ findings }) => findings),
       ...jointFindings(all, producer),
-      ...(build === null || isAble ? [] : [buildCannotPoll(everyNode)]),
+      ...(build === null || canPoll(build) ? [] : [buildCannotPoll(everyNode)]),
     ],
     daPolls: all.flatMap(({ spec, route }) => (isPolled(route.daAddress) ? spec.name : [])),
   }

@@ -1,12 +1,14 @@
-// Whether a member can poll DA: its build must be able to, and its DA node must accept the requests.
+// Whether a member is to poll DA: it must gain by that, its build must be able to, and its DA node must accept the requests.
 import { sizeInWords } from '../../base/byte-words.ts'
 import { type Command, reads, script } from '../../base/command.ts'
 import {
   addressFor,
   fallsBack,
+  hasOwnLogin,
   isPolled,
   plainAddress,
   polledAddress,
+  pollingLogsKey,
   pollUser,
   subscribed,
 } from '../../evnode/config/da-polling.ts'
@@ -14,12 +16,13 @@ import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
 import { requestBytesMax } from '../../evnode/da.ts'
 import { unitForDaAddress } from '../../evnode/unit/da-address.ts'
-import { type Build, canPoll, pollsSince, upgradeCure } from '../../evnode/version.ts'
+import { type Build, canPoll, needsPolling, pollsSince, upgradeCure } from '../../evnode/version.ts'
 import { type NodeFiles, withVariables } from '../../host/systemd/started-node.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { type Finding, warns } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
+import { webSocketTo } from './distance.ts'
 import { daHostPort } from './outlook.ts'
 import { type Limit, limitOf, pollsBehind } from './request-limit.ts'
 import { type DaContext, daBy, ownRoute } from './route.ts'
@@ -44,20 +47,56 @@ export async function takesLogin(context: DaContext, host: Host, route: DaRoute)
   return withLogin !== 'timeout' && (await ask(plain)) === 'ok' ? false : null
 }
 
-/** Whether a member with this build and route is to poll. While its DA node is silent, it goes on as `present` says. */
-export async function shouldPoll(
+export interface Polling {
+  readonly polls: boolean
+  /** Why a member that should poll does not, and what the way to DA refuses. */
+  readonly findings: readonly Finding[]
+}
+
+/** How a member with this build and route is to follow DA. While its DA node is silent, it goes on as `present` says. */
+export async function choosePolling(
   context: DaContext,
   host: Host,
   route: DaRoute,
   build: Build,
   present = isPolled(route.daAddress),
-): Promise<boolean> {
-  const takes = canPoll(build) && (await takesLogin(context, host, route))
-  if (takes !== true) return takes ?? present
-  const limit = await limitOf(context, host, { ...route, daAddress: polledAddress(route.daAddress) })
-  const polls = pollsBehind(limit, route.daAddress, present)
-  for (const { what } of limitFindings(host.spec.name, addressFor(route.daAddress, polls), limit))
-    context.tell(`${host.spec.name}: ${what}`)
+): Promise<Polling> {
+  const chosen = await tryPolling(context, host, route, build, present)
+  const findings = chosen.findings.filter(({ id }) => id !== 'da-subscribed' || needsPolling(build))
+  return { ...chosen, findings }
+}
+
+async function tryPolling(
+  context: DaContext,
+  host: Host,
+  route: DaRoute,
+  build: Build,
+  present: boolean,
+): Promise<Polling> {
+  const { name } = host.spec
+  if (!canPoll(build)) return { polls: false, findings: [] }
+  const logsKey = pollingLogsKey(route.daAddress)
+  if (logsKey || !(needsPolling(build) || hasOwnLogin(route.daAddress))) {
+    const brief = { ...route, daTimeoutMs: Math.min(route.daTimeoutMs, answerMaxMs) }
+    const webSocket = await webSocketTo(context, host, brief, present)
+    // Without a WebSocket the node posts its submissions anyway, so their size must be tried.
+    if (logsKey && webSocket !== 'refused') return { polls: false, findings: [keyInAddress(name)] }
+    if (webSocket === 'near' || webSocket === 'unknown')
+      return { polls: present && webSocket === 'unknown', findings: [] }
+  }
+  const takes = logsKey || (await takesLogin(context, host, route))
+  if (takes === null) return { polls: present, findings: [] }
+  if (!takes) return { polls: false, findings: [loginRefused(name, route)] }
+  const limit = await limitOf(context, host, { ...route, daAddress: addressFor(route.daAddress, !logsKey) })
+  const polls = !logsKey && pollsBehind(limit, present)
+  return { polls, findings: limitFindings(name, addressFor(route.daAddress, polls), limit) }
+}
+
+/** The same choice, with its findings told to the operator. */
+export async function shouldPoll(...given: Parameters<typeof choosePolling>): Promise<boolean> {
+  const [context] = given
+  const { polls, findings } = await choosePolling(...given)
+  for (const { host, what } of findings) context.tell(`${host}: ${what}`)
   return polls
 }
 
@@ -124,6 +163,14 @@ export const buildCannotPoll = (name: string, cure = upgradeCure): Finding =>
     `its build is not known to be ev-node ${pollsSince} or later`,
     cure,
     'its `version` and `start --help`',
+  )
+
+export const keyInAddress = (name: string, cure = upgradeCure): Finding =>
+  subscribes(
+    name,
+    'it would then log the key in its DA address at each start',
+    `${cure}, which needs no polling; or put the key into a token, if the provider takes one`,
+    'da.address has a path or a query',
   )
 
 export const loginRefused = (name: string, route: Pick<DaRoute, 'daAddress'>): Finding =>

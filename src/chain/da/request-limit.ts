@@ -1,7 +1,7 @@
 // A node that polls submits by HTTP POST, and a proxy before DA may limit those. A padded read shows that without a fee.
 import { sizeInWords } from '../../base/byte-words.ts'
 import { duration } from '../../base/time-words.ts'
-import { isPolled, plainAddress } from '../../evnode/config/da-polling.ts'
+import { hasOwnLogin } from '../../evnode/config/da-polling.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { requestBytesMax } from '../../evnode/da.ts'
 import type { Host } from '../../step/step.ts'
@@ -40,7 +40,7 @@ export async function limitOf(
   const found = async (bytes: number, says: string): Promise<Limit> => {
     if ((await post(0)) !== 'ok') return null
     // The node opens no WebSocket to an address with the operator's own login.
-    const hasLogin = isPolled(plainAddress(route.daAddress))
+    const hasLogin = hasOwnLogin(route.daAddress)
     const tried = known?.bytes === bytes && known.webSocket ? 0 : bytes
     return { bytes, says, webSocket: !hasLogin && (await da(postMaxMs).takesOverWebSocket(tried)) }
   }
@@ -64,8 +64,7 @@ export async function limitOf(
   return found(refused, `takes ${passes}, but none of ${sizeInWords(refused)}`)
 }
 
-/** Whether a node is to poll behind that limit. It cannot start with a `ws` address that takes no WebSocket. */
-export function pollsBehind(limit: Limit, address: string, present: boolean): boolean {
-  if (limit === null || limit === 'none') return limit === 'none' || present
-  return limit.webSocket !== true && (present || (limit.webSocket === false && /^\s*wss?:/.test(address)))
+/** Whether a node is to poll behind that limit. Where evha sees no better way, it goes on as `present` says. */
+export function pollsBehind(limit: Limit, present: boolean): boolean {
+  return limit === 'none' || (present && limit?.webSocket !== true)
 }

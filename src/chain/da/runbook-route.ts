@@ -26,7 +26,9 @@ export async function changedDa(
   const others = Object.entries(routeSettings(route)).filter(
     ([key, value]) => mergeConfig(now.configText, { [key]: value }).diff.length > 0,
   )
-  return { ...Object.fromEntries(others), ...(address === present ? {} : { [daAddressKey]: address }) }
+  // `ws` in place of `http` is not worth a restart.
+  const isSame = address === addressFor(present, isPolled(present))
+  return { ...Object.fromEntries(others), ...(isSame ? {} : { [daAddressKey]: address }) }
 }
 
 /** The keys of those settings. Throws EvhaError when they cannot be compared, which must not pass for "none". */

@@ -1,8 +1,14 @@
 import { duration } from '../../base/time-words.ts'
 import type { DaAnswers } from '../../chain/da/answers.ts'
-import { buildCannotPoll, limitFindings, loginRefused, subscribes } from '../../chain/da/polling.ts'
+import {
+  buildCannotPoll,
+  keyInAddress,
+  limitFindings,
+  loginRefused,
+  subscribes,
+} from '../../chain/da/polling.ts'
 import type { RaftConfig } from '../../evnode/config/config.ts'
-import { isPolled, pollUser } from '../../evnode/config/da-polling.ts'
+import { isPolled, pollingLogsKey, pollUser } from '../../evnode/config/da-polling.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
 import {
   distantNodes,
@@ -12,7 +18,7 @@ import {
   skewMaxMs,
   timingFor,
 } from '../../evnode/config/timing.ts'
-import { canPoll, knownFaults, knownVersion, upgradeCure } from '../../evnode/version.ts'
+import { canPoll, knownFaults, knownVersion, needsPolling, upgradeCure } from '../../evnode/version.ts'
 import { provedDir } from '../../host/guard/proved-builds.ts'
 import { blocks, everyNode, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
@@ -134,17 +140,21 @@ function notPolling(member: MemberSettings, da: DaAnswers | undefined): Finding[
   const { spec, config, binary, following, isDaAddressFixed } = member
   const found = (because: string, cure: string, seen: string) => [subscribes(spec.name, because, cure, seen)]
   const upgrade = `\`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`
+  if (!needsPolling(binary)) return []
   if (!canPoll(binary)) return [buildCannotPoll(spec.name, upgrade)]
   if (isPolled(config.daAddress))
     return following === 'subscribes'
       ? found(
           'its process has subscribed in spite of the user name in its DA address',
-          `if you have changed the address since its start: evha restart RUNBOOK; if not, this build ignores the name, and you can go back by ${upgrade}`,
+          `if you have changed the address since its start: evha restart RUNBOOK; if not, this build ignores the name: ${upgrade}`,
           'the log of its process has `starting follow loop`',
         )
       : []
+  const barred = pollingLogsKey(config.daAddress)
+    ? keyInAddress(spec.name, upgrade)
+    : takesLogin === false && loginRefused(spec.name, config)
   // An endpoint that refuses WebSockets makes a node poll too.
-  if (takesLogin === false) return following === 'polls' ? [] : [loginRefused(spec.name, config)]
+  if (barred !== false) return following === 'polls' ? [] : [barred]
   if (takesLogin === null || limit === null) return []
   // No restart would make it poll.
   if (limit !== undefined && limit !== 'none')

@@ -153,7 +153,12 @@ is_too_slow() { ((slowAge >= slowMax)) && { ((!wasElectedSlow)) || [ -n "$fault"
 may_leave_slow_lead() { is_spare && ((soundPeers > 0)) && has_budget && ! stalls_for_others; }
 
 # A new leader may be waiting for DA, or this member may be elected in a moment. A guard that compares with DA must reach it.
-may_wait_for_da() { ((hasAnswered && isCompared && !hasProduced && (isLive || logged > 0))) && { [ "$role" != follower ] || ((idle > rest)); }; }
+may_wait_for_da() {
+  ((isCompared)) || return 1
+  # A node that subscribes connects to DA before it opens its RPC (node.md: DA at a start).
+  if ((!hasAnswered)); then [[ ${setting[da.address]:-@} != *@* ]]; return; fi
+  ((!hasProduced && (isLive || logged > 0))) && { [ "$role" != follower ] || ((idle > rest)); }
+}
 
 # The same steps as for a stuck leader, within the time that the unit's stop allows. Nobody takes over beside a bare majority.
 as_stopping_leader() {

@@ -5,7 +5,7 @@ import { p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { withDryRunKeys } from '../../cluster/member/dry-run-keys.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
-import { daAddressKey, polledAddress } from '../../evnode/config/da-polling.ts'
+import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { plainSettings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
@@ -108,9 +108,7 @@ async function plan(context: Context): Promise<Plan | null> {
         otherPeers: context.runbook.p2p.fullNodes,
       }),
       ...ownDa[spec.name],
-      ...(daPolls.includes(spec.name)
-        ? { [daAddressKey]: polledAddress(spec.da?.address ?? daAddress) }
-        : {}),
+      [daAddressKey]: addressFor(spec.da?.address ?? daAddress, daPolls.includes(spec.name)),
     }
     const unit = raftUnit(parseUnit(singleUnit(place, user)), { home: spec.home, settings: changes })
     return [

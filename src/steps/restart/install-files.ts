@@ -16,7 +16,7 @@ import { beside, forgetOld } from '../../cluster/member/version/swap.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
-import { daAddressKey, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
+import { addressFor, daAddressKey, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { changedTogether } from '../../evnode/config/may-differ.ts'
 import { replaceFlag } from '../../evnode/unit/edit-flags.ts'
@@ -81,7 +81,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
         ? ["write the runbook's DA settings into a copy of evnode.yaml, where a node has different ones"]
         : []),
       ...((binary ?? image ?? config ?? passphraseFile ?? client) === undefined && !hasOwnDa
-        ? ['no new files, unless a node needs another DA address to poll DA']
+        ? ['no new files, unless a node is to begin or to stop polling DA']
         : []),
     ]
   },
@@ -168,7 +168,7 @@ async function willPoll(context: DaContext, host: Host, build?: Build | null): P
   const present = effectiveConfig(files)
   const polls = isPolled(present.daAddress)
   // A flag that evha cannot change must not hold up a restart; `check` names it.
-  if (!polls && unitTaking(host, files, polledAddress(present.daAddress)) === null) return false
+  if (unitTaking(host, files, addressFor(present.daAddress, !polls)) === null) return polls
   const route = { ...present, ...own }
   const isSameNode = polledAddress(route.daAddress) === present.daAddress
   return shouldPoll(

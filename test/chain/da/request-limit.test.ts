@@ -155,15 +155,14 @@ test('a route that is too slow counts as a limit', async () => {
   })
 })
 
-test.each<[Limit, string, boolean, boolean]>([
-  ['none', 'ws://da', false, true],
-  [null, 'http://da', false, false],
-  [null, 'http://poll@da', true, true],
-  [nginx, 'http://poll@da', true, false],
-  [{ ...nginx, webSocket: null }, 'http://poll@da', true, true],
-  [{ ...nginx, webSocket: null }, 'ws://da', false, false],
-  [{ ...nginx, webSocket: false }, 'ws://da', false, true],
-  [{ ...nginx, webSocket: false }, 'http://da', false, false],
-])('behind %j, %s (polls: %s) is to poll: %s', (limit, address, present, polls) => {
-  expect(pollsBehind(limit, address, present)).toBe(polls)
+test.each<[Limit, boolean, boolean]>([
+  ['none', false, true],
+  [null, false, false],
+  [null, true, true],
+  [nginx, true, false],
+  [{ ...nginx, webSocket: null }, true, true],
+  [{ ...nginx, webSocket: null }, false, false],
+  [{ ...nginx, webSocket: false }, false, false],
+])('behind %j, a member (polls: %s) is to poll: %s', (limit, present, polls) => {
+  expect(pollsBehind(limit, present)).toBe(polls)
 })

@@ -146,6 +146,8 @@ table(
     ['it has submissions to lose', 'role=leader hasProduced=1 idle=9', ''],
     ['the guard still has to compare with DA', 'idle=9 isCompared=0', ''],
     ["it is a new cluster's first leader", 'role=leader isLive=0 logged=0', ''],
+    ['a node that subscribes starts', 'role=closed hasAnswered=0; setting[da.address]=http://da', 'yes'],
+    ['a node that polls starts', 'role=closed hasAnswered=0; setting[da.address]=http://poll@da', ''],
   ],
 )
 

@@ -1,7 +1,9 @@
-// Every member polls DA, wherever its address came from, unless that would cut it off from DA.
+// A member of an older release polls DA, wherever its address came from, unless that would cut it off from DA or log its key.
 import { expect } from 'vitest'
 import { readConfig } from '../../../src/evnode/config/config.ts'
 import { requestBytesMax } from '../../../src/evnode/da.ts'
+import { askedFlags } from '../../../src/evnode/version.ts'
+import type { Model } from '../modelled.ts'
 import { confirm, type Day, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
 
@@ -36,13 +38,39 @@ async function withFlag(today: Day, name: string, variables: string, words: stri
   await edit(today, name, unitFile, ' start ', ` start ${words} `)
 }
 
+/** From now on a binary lists only the flags of v1.2.3, unless its text has `v1.6.0`. */
+function releasesByText({ sim }: Day): void {
+  const later = askedFlags
+    .slice(3)
+    .map((flag) => `flag ${flag}\n`)
+    .join('')
+  const models = sim.modelled as Map<string, Model>
+  for (const [script, model] of models)
+    if (script.includes('about_binary'))
+      models.set(script, (host, ...rest) => {
+        const said = model(host, ...rest)
+        const isNew = host.files.read(host.spec.binary)?.includes('v1.6.0') === true
+        return isNew || !('out' in said) ? said : { ...said, out: said.out.replace(later, '') }
+      })
+}
+
+const oldDay = (title: string, work: (today: Day) => Promise<void>) =>
+  day(title, (today) => {
+    releasesByText(today)
+    return work(today)
+  })
+
+function installBuild(today: Day, text: string): void {
+  for (const name of names) today.host(name).files.write(today.host(name).spec.binary, text)
+}
+
 /** As an earlier release has left it. */
 async function oldCluster(today: Day): Promise<void> {
   await today.migrated()
   for (const name of names) await edit(today, name, config, polled, plain)
 }
 
-day(
+oldDay(
   'the members of a migration poll, and a rollback gives the address back beside an edit',
   async (today) => {
     await today.migrated('at the finish gate')
@@ -61,12 +89,13 @@ day(
 )
 
 day('the members of a new chain poll', { isBare: true }, async (today) => {
+  releasesByText(today)
   await today.expectExit(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
   expect(addresses(today)).toEqual([polled, polled, polled])
 })
 
-day(
-  "each member polls the address of its own variable, and that address's key is not shown",
+oldDay(
+  'each member gets the address of its own variable, and one with a key keeps its WebSocket',
   async (today) => {
     await withFlag(today, 'node-1', 'URL=wss://da.example/k3y\n', '--evnode.da.address=${URL}')
     await today.runOnHost('node-1', `systemctl restart ${unit}`)
@@ -75,30 +104,39 @@ day(
     today.set('nodes.2.da', { address: 'https://me:pw@other.example' })
     const { said } = await today.expectExit(0, `migrate RUNBOOK ${toTheEnd} -v`)
     expect(addresses(today)).toEqual([
-      'https://poll@da.example/k3y',
+      'https://da.example/k3y',
       'http://poll@10.0.0.9:26658',
       'https://me:pw@other.example',
     ])
     expect(`${said} ${(await today.expectExit(0, 'report --json')).said}`).not.toMatch(/k3y|me:pw/)
-    expect(await subscribing(today)).toEqual([])
+    expect(await subscribing(today)).toMatchObject([
+      {
+        host: 'node-1',
+        what: expect.stringContaining('log the key'),
+        cure: expect.stringContaining('v1.6.0'),
+      },
+    ])
   },
 )
 
-day('a DA node that refuses the user name keeps its address, until the member has a token', async (today) => {
-  today.sim.daRefusesLogin = true
-  const refused = [{ level: 'warns', what: expect.stringContaining('refuses the user name') }]
-  expect((await subscribing(today)).slice(0, 1)).toMatchObject(refused)
-  await today.migrated()
-  expect(await subscribing(today)).toMatchObject(refused)
-  await today.expectExit(0, restart)
-  expect(addresses(today)).toEqual([plain, plain, plain])
-  for (const name of names) today.host(name).files.write('/etc/da-token', 'a-token\n')
-  today.set('node.da', { tokenFile: '/etc/da-token' })
-  await today.expectExit(0, restart)
-  expect(addresses(today)).toEqual([polled, polled, polled])
-})
+oldDay(
+  'a DA node that refuses the user name keeps its address, until the member has a token',
+  async (today) => {
+    today.sim.daRefusesLogin = true
+    const refused = [{ level: 'warns', what: expect.stringContaining('refuses the user name') }]
+    expect((await subscribing(today)).slice(0, 1)).toMatchObject(refused)
+    await today.migrated()
+    expect(await subscribing(today)).toMatchObject(refused)
+    await today.expectExit(0, restart)
+    expect(addresses(today)).toEqual([plain, plain, plain])
+    for (const name of names) today.host(name).files.write('/etc/da-token', 'a-token\n')
+    today.set('node.da', { tokenFile: '/etc/da-token' })
+    await today.expectExit(0, restart)
+    expect(addresses(today)).toEqual([polled, polled, polled])
+  },
+)
 
-day('a DA node that begins to refuse the user name: the printed restart takes it out', async (today) => {
+oldDay('a DA node that begins to refuse the user name: the printed restart takes it out', async (today) => {
   await today.migrated()
   today.sim.daRefusesLogin = true
   expect((await today.check(3)).blockers[0]).toMatchObject({
@@ -109,7 +147,7 @@ day('a DA node that begins to refuse the user name: the printed restart takes it
   expect(addresses(today)).toEqual([plain, plain, plain])
 })
 
-day('a build that cannot poll keeps its address, and loses the user name', async (today) => {
+oldDay('a build that cannot poll keeps its address, and loses the user name', async (today) => {
   await today.migrated()
   const { files, spec } = today.host('node-2')
   files.write(spec.binary, `${files.read(spec.binary)} v1.1.3`)
@@ -120,7 +158,7 @@ day('a build that cannot poll keeps its address, and loses the user name', async
   expect(addresses(today)).toEqual([polled, plain, polled])
 })
 
-day('the printed restart makes an older cluster poll, also against flags', async (today) => {
+oldDay('the printed restart makes an older cluster poll, also against flags', async (today) => {
   await oldCluster(today)
   await withFlag(today, 'node-2', `URL=${plain}\n`, '--evnode.da.address ${URL}')
   await withFlag(today, 'node-3', `FLAGS=--evnode.log.level=info --rollkit.da.address=${plain}\n`, '$FLAGS')
@@ -134,7 +172,7 @@ day('the printed restart makes an older cluster poll, also against flags', async
   expect(await subscribing(today)).toEqual([])
 })
 
-day('a silent DA node changes no address', async (today) => {
+oldDay('a silent DA node changes no address', async (today) => {
   await today.migrated()
   await edit(today, 'node-2', config, polled, plain)
   today.sim.daIsSilent = true
@@ -142,14 +180,14 @@ day('a silent DA node changes no address', async (today) => {
   expect(addresses(today)).toEqual([polled, plain, polled])
 })
 
-day('a repaired member of an older cluster polls', async (today) => {
+oldDay('a repaired member of an older cluster polls', async (today) => {
   await oldCluster(today)
   await today.runOnHost('node-3', `systemctl stop ${unit}; rm ${config}`)
   await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
   expect(addresses(today)).toEqual([plain, plain, polled])
 })
 
-day('a process that subscribes in spite of its address is named', async (today) => {
+oldDay('a process that subscribes in spite of its address is named', async (today) => {
   await today.migrated()
   expect(await subscribing(today)).toEqual([])
   today.host('node-3').log(today.invocationOn('node-3'), '{"level":"info","message":"starting follow loop"}')
@@ -166,28 +204,32 @@ const aboutLimit = async (today: Day) =>
   (await today.check(0)).findings.filter(({ id }) => ['da-subscribed', 'da-request-limit'].includes(id))
 const keptWebSocket = { id: 'da-subscribed', what: expect.stringContaining(limit) }
 
-day('behind a limit of POSTs the members keep their WebSocket, until the limit is raised', async (today) => {
-  behindNginx(today)
-  expect(await aboutLimit(today)).toMatchObject([keptWebSocket, keptWebSocket, keptWebSocket])
-  await today.migrated()
-  await today.expectExit(0, restart)
-  await today.runOnHost('node-3', `systemctl stop ${unit}; rm ${config}`)
-  await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
-  expect(addresses(today)).toEqual([plain, plain, plain])
-  expect(await aboutLimit(today)).toMatchObject([{ ...keptWebSocket, host: 'every node' }])
-  today.sim.daPostMax = Infinity
-  expect(await aboutLimit(today)).toMatchObject([{ cure: expect.stringMatching(/^evha restart /) }])
-  await today.expectExit(0, restart)
-  expect(addresses(today)).toEqual([polled, polled, polled])
-})
+oldDay(
+  'behind a limit of POSTs the members keep their WebSocket, until the limit is raised',
+  async (today) => {
+    behindNginx(today)
+    expect(await aboutLimit(today)).toMatchObject([keptWebSocket, keptWebSocket, keptWebSocket])
+    await today.migrated()
+    await today.expectExit(0, restart)
+    await today.runOnHost('node-3', `systemctl stop ${unit}; rm ${config}`)
+    await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+    expect(addresses(today)).toEqual([plain, plain, plain])
+    expect(await aboutLimit(today)).toMatchObject([{ ...keptWebSocket, host: 'every node' }])
+    today.sim.daPostMax = Infinity
+    expect(await aboutLimit(today)).toMatchObject([{ cure: expect.stringMatching(/^evha restart /) }])
+    await today.expectExit(0, restart)
+    expect(addresses(today)).toEqual([polled, polled, polled])
+  },
+)
 
 day('the members of a new chain do not poll behind a limit', { isBare: true }, async (today) => {
+  releasesByText(today)
   behindNginx(today)
   await today.expectExit(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
   expect(addresses(today)).toEqual([plain, plain, plain])
 })
 
-day('a cluster that polls behind a limit is found, and the printed restart cures it', async (today) => {
+oldDay('a cluster that polls behind a limit is found, and the printed restart cures it', async (today) => {
   await today.migrated()
   behindNginx(today)
   const found = {
@@ -201,7 +243,7 @@ day('a cluster that polls behind a limit is found, and the printed restart cures
   expect(await aboutLimit(today)).toMatchObject([keptWebSocket])
 })
 
-day('without a WebSocket no address changes, and the limit must be raised', async (today) => {
+oldDay('without a WebSocket no address changes, and the limit must be raised', async (today) => {
   await today.migrated()
   await edit(today, 'node-2', config, polled, plain)
   behindNginx(today)
@@ -212,7 +254,7 @@ day('without a WebSocket no address changes, and the limit must be raised', asyn
   expect(addresses(today)).toEqual([polled, plain, polled])
 })
 
-day('check sends its padded read once for each address', async (today) => {
+oldDay('check sends its padded read once for each address', async (today) => {
   await today.migrated()
   const sentByCheck = async () => {
     today.sim.daPaddedBytes = 0
@@ -222,4 +264,41 @@ day('check sends its padded read once for each address', async (today) => {
   expect([await sentByCheck(), await sentByCheck()]).toEqual([3, 0])
   await edit(today, 'node-2', config, polled, 'http://poll@10.0.0.9:7980')
   expect([await sentByCheck(), await sentByCheck()]).toEqual([1, 0])
+})
+
+day('members that need no polling get neither it nor a padded read', async (today) => {
+  behindNginx(today)
+  await today.migrated()
+  await today.expectExit(0, restart)
+  await today.runOnHost('node-3', `systemctl stop ${unit}; rm ${config}`)
+  await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+  expect(await aboutLimit(today)).toEqual([])
+  expect([...addresses(today), today.sim.daPaddedBytes]).toEqual([plain, plain, plain, 0])
+})
+
+day('without a WebSocket they post their submissions, so the limit is tried', async (today) => {
+  today.sim.daHasWebSockets = false
+  await today.migrated()
+  expect(addresses(today)).toEqual([polled, polled, polled])
+  behindNginx(today)
+  expect((await aboutLimit(today)).map(({ id }) => id)).toEqual(names.map(() => 'da-request-limit'))
+})
+
+oldDay('a newer build stops polling, and an older one polls again', async (today) => {
+  await today.migrated()
+  installBuild(today, 'v1.6.0')
+  expect(await subscribing(today)).toEqual([])
+  await today.expectExit(0, restart)
+  expect(addresses(today)).toEqual([plain, plain, plain])
+  installBuild(today, 'v1.2.3')
+  expect(await subscribing(today)).toMatchObject([{ host: 'every node' }])
+  await today.expectExit(0, restart)
+  expect(addresses(today)).toEqual([polled, polled, polled])
+})
+
+oldDay('a member that logs its key stops polling at its next restart', async (today) => {
+  await today.migrated()
+  await edit(today, 'node-2', config, polled, `${polled}/k3y`)
+  await today.expectExit(0, restart)
+  expect(addresses(today)).toEqual([polled, `${plain}/k3y`, polled])
 })

@@ -5,7 +5,7 @@ import { recipe } from '../../documented.ts'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'
 import { day } from './days.ts'
 
-const [old, next] = ['http://poll@127.0.0.1:7980', 'http://poll@10.0.0.9:7980']
+const [old, next] = ['http://127.0.0.1:7980', 'http://10.0.0.9:7980']
 const addressOn = (today: Day, k: number) =>
   readConfig(today.host(`node-${k}`).files.read('/var/lib/ev-node/config/evnode.yaml') ?? '').daAddress
 const differing = async (today: Day, code: number) =>
