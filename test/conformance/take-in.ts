@@ -39,8 +39,11 @@ async function observe(cases: readonly Case[]): Promise<Record<string, Outcome>>
   const waiting = cases.values()
   const work = async () => {
     for (const one of waiting) {
-      outcomes.set(one, await outcomeOf(subject, one))
+      const outcome = await outcomeOf(subject, one)
+      outcomes.set(one, outcome)
       say(`${outcomes.size} of ${cases.length}: ${one.name}`)
+      // All cases take minutes, and whoever interrupts them should not lose what they have shown.
+      for (const line of changesOf([one], before.cases, { [one.name]: outcome }).lines) say(line)
     }
   }
   await Promise.all([work(), work()])
@@ -69,7 +72,6 @@ const node = [`commit ${/sha:\s+(\w+)/.exec(said)?.[1] ?? 'unknown'}`, ...remark
 writeRecords(
   withRecord(records, { release, node, day: new Date().toISOString().slice(0, 10), cases: outcomes }),
 )
-say(`\n${changes.lines.join('\n')}`)
 
 // These fail when a height is signed twice, and cluster-life also tries whether the guard can hold the build back.
 const ran: Ran[] = []
@@ -81,7 +83,8 @@ if (hasEvm)
   )
 
 const { code, text } = verdictOf(release, changes, ran)
-say(`\n${release} beside the record of ${before.release}:\n${changes.lines.join('\n')}\n`)
+say(`\n${release} beside the record of ${before.release}:`)
+say(`${changes.lines.join('\n') || 'No setting and no behaviour differs.'}\n`)
 for (const { name, result } of ran) say(`journey ${name}: ${result}`)
 if (!hasEvm) say(`An EVM chain was not tried: ${dir} lacks evm or ev-reth.`)
 say(`\n${text}`)

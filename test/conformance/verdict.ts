@@ -40,7 +40,7 @@ export function changesOf(cases: readonly Omit<Case, 'see'>[], recorded: Outcome
       ...differences.map((one) => `  ${one.at}: ${one.recorded} -> ${one.shown}`),
     )
   }
-  return { lines: lines.length > 0 ? lines : ['No setting and no behaviour differs.'], changed, failed }
+  return { lines, changed, failed }
 }
 
 /** By the exit code and the last line of `script/test journey`, which exits 0 also when it has skipped stages. */
