@@ -1,20 +1,37 @@
 # shellcheck shell=bash
 # What the guard asks the member's process.
 
+# exchange REQUEST: prints the beginning of the answer.
+exchange() {
+  exec 3<> "/dev/tcp/$rpcHost/$rpcPort" || return
+  printf %s "$1" >&3
+  # The state of the test application follows the height, and grows without end.
+  read -r -N 700 answer <&3
+  printf %s "$answer"
+}
+
 # ask PATH [BODY]: sets $answer. It returns 1 for a closed port, and 2 for no answer. Builtins only, because it runs several times a second.
 ask() {
-  local body=${2:-} code=0
+  local body=${2:-} code=0 request
   answer=
-  { exec 3<> "/dev/tcp/$rpcHost/$rpcPort"; } 2>/dev/null || return 1
-  if [ -z "$body" ]; then printf 'GET %s HTTP/1.0\r\n\r\n' "$1"
-  else printf 'POST %s HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' "$1" "${#body}" "$body"; fi >&3 2>/dev/null
-  # The state of the test application follows the height, and grows without end.
+  if [ -z "$body" ]; then printf -v request 'GET %s HTTP/1.0\r\n\r\n' "$1"
+  else printf -v request 'POST %s HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' "$1" "${#body}" "$body"; fi
+  # Bash has no time limit for a connection, and a port that drops packets would keep it for minutes. So a subshell connects.
+  exec 3< <(exchange "$request" 2>/dev/null)
   read -r -N 700 -t 2 answer <&3 2>/dev/null || code=$?
-  exec 3>&-
+  exec 3<&-
+  ((code <= 128)) || kill -KILL $! 2>/dev/null
   # After a timeout the answer is incomplete, so it is dropped. Bash has kept the rest in its buffer, and would give
   # that to the next `read` of any file; reading /dev/null empties the buffer.
   ((code <= 128)) || { answer= && read -r -N 700 _ < /dev/null; }
   [ -n "$answer" ] || return $((code > 128 ? 2 : 1))
+}
+
+# accepts HOST/PORT: whether it takes a connection within the time of `ask`.
+accepts() {
+  read -r -t 2 _ < <({ : <> "/dev/tcp/$1" && echo; } 2>/dev/null) && return
+  (($? <= 128)) || kill -KILL $! 2>/dev/null
+  return 1
 }
 
 # Sets $role to leader, follower, closed or silent.

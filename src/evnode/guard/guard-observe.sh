@@ -164,7 +164,7 @@ observe_stall() {
 observe_own_raft() {
   local before=$votes
   votes=0
-  if { ((hasVoted)) || { : <> "/dev/tcp/$raftHost/$raftPort"; } 2>/dev/null; } && ask_raft "$raftHost/$raftPort"; then votes=1 hasVoted=1 term=$itsTerm; fi
+  if { ((hasVoted)) || accepts "$raftHost/$raftPort"; } && ask_raft "$raftHost/$raftPort"; then votes=1 hasVoted=1 term=$itsTerm; fi
   ((votes == before)) || votesAt=$now
   if ((isPrimed && isCutOff && !hasP2p)) && has_logged 'started with existing local state' all; then hasP2p=1; fi
 }
