@@ -71,6 +71,8 @@ export interface LogSummary {
   readonly refuses: RefusedBlock | null
   /** The last error that ended it, unless it has worked since; else ''. */
   readonly error: string
+  /** Without such an error: how its last process has failed, by its last output and by systemd. */
+  readonly ending?: string
   /** The last block that its present process has made; 0 without one. */
   readonly produced: number
   /** The first such block; absent when the log does not reach back to its election. */

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import { shellFile } from '../../src/base/shell-files.ts'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'
-import { inspectStanding, staysUp, summaryOf } from '../../src/check/inspect/standing.ts'
+import { inspectStanding, staysUp, summaryOf, summaryOfText } from '../../src/check/inspect/standing.ts'
 import { NotChecked } from '../../src/check/measured.ts'
 import { judge } from '../../src/check/verdict.ts'
 import type { MemberStatus } from '../../src/cluster/members.ts'
@@ -186,4 +186,32 @@ test.each([
   const log = on(2, { log: { value: summaryOf(readLog(lines.join('\n'))) } })
   for (const state of ['waiting', 'crashing', 'restarted', 'stuck'] as const)
     expect(judge(snapshotWith(is(2, state), log)).cause?.cure).toMatch(cure)
+})
+
+test.each([
+  [
+    ['fatal error: runtime: out of memory', 'goroutine 1 [running]:'],
+    /out of memory/,
+    /^on node-2: .*LimitDATA/,
+  ],
+  [
+    ["ev-node.service: Failed with result 'oom-kill'."],
+    /systemd says: .*oom-kill/,
+    /^on node-2: .*MemoryMax/,
+  ],
+  [
+    ['SIGILL: illegal instruction', 'rip 0x1'],
+    /last output: SIGILL: .*systemd says: .*status=2/,
+    /evha repair/,
+  ],
+])('a member that keeps ending after %j is explained by that', (output, evidence, cure) => {
+  const lines = [
+    '3:04PM INF syncing block height=7',
+    ...output,
+    'ev-node.service: Main process exited, code=exited, status=2',
+  ]
+  const log = summaryOfText(lines.map((line) => `1800000000.0 host testapp[1]: ${line}`).join('\n'))
+  const { cause } = judge(snapshotWith(is(2, 'restarted'), on(2, { log: { value: log } })))
+  expect(cause?.evidence).toMatch(evidence)
+  expect(cause?.cure).toMatch(cure)
 })

@@ -226,3 +226,48 @@ test("a full disk in a line of the Raft library counts more than the leader's ex
   })
   expect(storyOf(`${log}\n${fixture('logs/single-start-to-clean-stop.jsonl')}`).next).not.toContain('disk')
 })
+
+/** Lines of `journalctl -o short-unix`, a second apart. */
+const journalOf = (lines: readonly string[]) =>
+  lines.map((line, k) => `${1_800_000_000 + k}.0 host testapp[1]: ${line}`)
+const blocksOf = (...heights: number[]) =>
+  heights.map((height) => `3:04PM INF produced block height=${height}`)
+const memberStart = '3:04PM INF initialized raft node node_id=node-1'
+
+test.each([
+  ['fatal error: runtime: out of memory', /crashed once .*LimitDATA/],
+  ['ev-node.service: Main process exited, code=killed, status=9/KILL', /crashed once .*status=9\/KILL/],
+  ['words in no known format', /crashed once .*without having logged an end/],
+])('a node that works again after "%s" has crashed', (line, next) => {
+  const lines = [memberStart, ...blocksOf(1, 2), line, memberStart, ...blocksOf(3)]
+  expect(storyOf(journalOf(lines).join('\n')).next).toMatch(next)
+})
+
+test('a lost lead is no crash, although systemd calls it a failure', () => {
+  const ends = [
+    'Error: leader lock lost',
+    'ev-node.service: Main process exited, code=exited, status=1/FAILURE',
+  ]
+  const lines = [memberStart, ...blocksOf(1), ...ends, memberStart, ...blocksOf(5)]
+  expect(storyOf(journalOf(lines).join('\n')).next).not.toContain('crashed')
+})
+
+test.each([
+  ['with dates', journalOf],
+  ['without dates', (lines: readonly string[]) => [...lines]],
+])('a log %s that is only out of order has no height twice', (_, dated) => {
+  const lines = dated(blocksOf(1, 2, 3, 4, 5, 6))
+  for (const mixed of [lines.toReversed(), [...lines.slice(3), ...lines.slice(0, 3)]])
+    expect(storyOf(mixed.join('\n'))).toMatchObject({
+      producedTwice: [],
+      next: expect.stringContaining('not in the order of time'),
+    })
+  const twice = dated(blocksOf(1, 2, 3, 2, 3, 4))
+  for (const mixed of [twice, twice.toReversed()])
+    expect(storyOf(mixed.join('\n')).producedTwice.toSorted()).toEqual([2, 3])
+})
+
+test('lines that two files share are no second block', () => {
+  const lines = journalOf(blocksOf(1, 2, 3, 4))
+  expect(storyOf([...lines.slice(0, 3), ...lines.slice(1)].join('\n')).producedTwice).toEqual([])
+})

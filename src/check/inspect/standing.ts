@@ -3,9 +3,10 @@ import { refusalsIn } from '../../chain/da/oversized.ts'
 import { heightOf } from '../../chain/head.ts'
 import { highestHead, isIn, type MemberStatus, probeTwice, probeWithin } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
-import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
+import { endingIn } from '../../evnode/log/ending.ts'
+import { type LogEvent, lastFatalError, readLog } from '../../evnode/log/logs.ts'
 import { refusedBlock } from '../../evnode/log/state-seen.ts'
-import { eventsOfUnit } from '../../host/systemd/log.ts'
+import { linesOfUnit } from '../../host/systemd/log.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { orNull, until } from '../../step/run-command.ts'
 import type { CommonContext, NodesContext } from '../../step/step.ts'
@@ -137,7 +138,13 @@ export const logOf = async (
 ): Promise<Measured<LogSummary>> =>
   unit === null
     ? notAsked
-    : measure('its log cannot be read', async () => summaryOf(await eventsOfUnit(context, host)))
+    : measure('its log cannot be read', async () => summaryOfText(await linesOfUnit(context, host)))
+
+export function summaryOfText(log: string): LogSummary {
+  const summary = summaryOf(readLog(log))
+  const ending = summary.error === '' ? endingIn(log) : ''
+  return ending === '' ? summary : { ...summary, ending }
+}
 
 /** Each process logs the start of its Raft, unless it ends before. */
 const isStart = ({ kind }: LogEvent) => kind === 'raftInitialized'

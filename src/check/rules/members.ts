@@ -1,6 +1,6 @@
 import { duration } from '../../base/time-words.ts'
 import { explainStatus, highestHead, lowestInTime } from '../../cluster/members.ts'
-import { explainError } from '../../evnode/log/errors.ts'
+import { explainError, lacksResources } from '../../evnode/log/errors.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { known, NotChecked } from '../measured.ts'
 import { closedLinkFindings } from '../preflight/links.ts'
@@ -143,20 +143,17 @@ function absence(seat: Seat, roster: Roster): Finding {
       )
     }
     case 'restarts': {
-      const error = explainError(log?.error ?? '')
-      const own = error?.cure.replace(/\bNODE\b/, name)
+      const error = explainError(log?.error || log?.ending || '')
+      const own = error?.cure.replace(/\bNODE\b/, name).replace(/\bUNIT\b/, unit)
       const said = log?.error
         ? `the node logged: ${log.error}`
-        : `it logged no error, and systemd says: ${status?.unit?.result}`
+        : (log?.ending ?? `it logged no error, and systemd says: ${status?.unit?.result}`)
       const alone = `on ${name}: ${own ?? readLog(unit)}. If no majority can start any more: evha recover RUNBOOK`
       const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times; ${said}`
       if (error === undefined) return out('member-restarts', repair ?? alone, evidence)
-      const finding = out(
-        'member-restarts',
-        repair ?? alone,
-        evidence,
-        `the node exits at every start: ${error.cause}`,
-      )
+      const what = `the node exits at every start: ${error.cause}`
+      if (lacksResources(said)) return out('member-restarts', `on ${name}: ${own}`, evidence, what)
+      const finding = out('member-restarts', repair ?? alone, evidence, what)
       return repair === null ? finding : { ...finding, why: `${why}. To fix this error: ${own}` }
     }
     case 'stopped':

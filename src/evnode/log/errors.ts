@@ -26,6 +26,12 @@ export const memberNeverIn = (error: string) => neverIn.test(error)
 const diskFull = /no space left on device|disk quota exceeded/i
 export const isDiskFull = (error: string) => diskFull.test(error)
 
+const outOfMemory = /out of memory|cannot allocate memory|oom-kill|OOM killer/i
+const overLimit = /too many open files|pthread_create failed|failed to create new OS thread/i
+
+/** The host or the unit gives the node too little, so new files do not help it. */
+export const lacksResources = (error: string) => outOfMemory.test(error) || overLimit.test(error)
+
 const otherBlocks =
   /invalid state detected .*do not match local state|local state diverged from raft|block hash mismatch at height/
 
@@ -75,6 +81,18 @@ export const knownErrors: readonly Entry[] = [
     diskFull,
     'the disk is full',
     'make room on the disk that `df -h` shows as full, then restart the node; `evha check RUNBOOK` says whether its store is damaged',
+    false,
+  ),
+  entry(
+    outOfMemory,
+    'the node has too little memory',
+    'see what limits it: `free -m`, and `systemctl show UNIT -p MemoryMax -p LimitAS -p LimitDATA`; give it more, then restart the node',
+    false,
+  ),
+  entry(
+    overLimit,
+    'the node may open no more files, or start no more threads',
+    'raise LimitNOFILE=, LimitNPROC= or TasksMax= in its unit, then restart the node',
     false,
   ),
   // The node calls this a failure of its execution client.

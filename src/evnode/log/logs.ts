@@ -182,7 +182,7 @@ function votersIn(servers: string): readonly Voter[] {
 
 function plainly(message: string): LogMeaning | undefined {
   if (message.startsWith('Error: ')) return endedBy(message.slice('Error: '.length))
-  if (message.startsWith('panic: ')) return endedBy(message)
+  if (/^(panic|fatal error|runtime\/cgo): /.test(message)) return endedBy(message)
   if (message.includes('shutdown timeout exceeded')) return { kind: 'shutdownTimedOut' }
   if (/^evha: .* It gives the lead to /.test(message)) return { kind: 'handingOver' }
   if (/^evha: .* The guard ends the process/.test(message)) return { kind: 'endedByGuard' }

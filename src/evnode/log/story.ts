@@ -1,7 +1,9 @@
+import { failureIn } from './ending.ts'
 import { explainError, isDiskFull, type KnownError } from './errors.ts'
 import { describeEvent } from './event-words.ts'
 import { type LogLine, readLogLine } from './line.ts'
 import { type LogMeaning, meaningOf } from './logs.ts'
+import { ProducedHeights } from './produced-heights.ts'
 import { ReplaySeen } from './replay-seen.ts'
 
 /** An event, or a sequence: successive blocks are one entry. */
@@ -47,6 +49,8 @@ const keptAtEachEnd = 40
 const linesKept = 20
 const lineCharsMax = 300
 const saysCharsMax = 1_000
+/** A line that is this much older than an earlier one shows a log that is out of order. */
+const disorderMs = 10_000
 
 interface Counted {
   line: string
@@ -65,7 +69,13 @@ export class LogReader {
   #starts = 0
   #isUp = false
   #last: LogMeaning | undefined
-  #lastBlock: number | undefined
+  /** The present process has logged its end, or systemd has. */
+  #hasEnded = false
+  #hasRaft = false
+  /** The processes that have ended without a stop or a lost lead, and how the last one has. */
+  #crashes = { count: 0, how: '' }
+  #isOutOfOrder = false
+  readonly #heights = new ProducedHeights()
   /** The cure for an error that has ended block production since the last block. */
   #halted: string | undefined
   /** The cure for a full disk since the last block. The errors that follow it name other causes. */
@@ -85,10 +95,13 @@ export class LogReader {
     this.#lines += 1
     const line = readLogLine(text)
     if (line.atMs !== undefined) {
-      this.#fromMs ??= line.atMs
-      this.#toMs = line.atMs
+      this.#fromMs = Math.min(line.atMs, this.#fromMs ?? line.atMs)
+      this.#toMs = Math.max(line.atMs, this.#toMs ?? line.atMs)
+      if (line.atMs < this.#toMs - disorderMs) this.#isOutOfOrder = true
     }
-    const meaning = meaningOf(line)
+    const failure = this.#hasEnded ? undefined : failureIn(line.message)
+    const meaning: LogMeaning | undefined =
+      failure === undefined ? meaningOf(line) : { kind: 'fatal', error: `systemd: ${failure}` }
     if (meaning !== undefined) this.#happened(meaning, line.atMs)
     else if (isUsage(text)) this.#usage += 1
     else if (line.level === undefined && Object.keys(line.fields).length === 0) this.#foreign += 1
@@ -125,7 +138,8 @@ export class LogReader {
 
   #happened(meaning: LogMeaning, atMs: number | undefined): void {
     this.#replay.note(meaning, atMs)
-    if (meaning.kind === 'produced') this.#note(meaning.height)
+    if (meaning.kind === 'produced') this.#note(meaning.height, atMs)
+    this.#countCrash(meaning)
     if (meaning.kind === 'produced' || meaning.kind === 'syncing') {
       this.#block(meaning, atMs)
       return
@@ -165,10 +179,24 @@ export class LogReader {
     this.#tell({ ...(open.atMs === undefined ? {} : { atMs: open.atMs }), says })
   }
 
-  #note(height: number): void {
-    if (this.#lastBlock !== undefined && height <= this.#lastBlock && this.#twice.size < linesKept)
-      this.#twice.add(height)
-    this.#lastBlock = Math.max(height, this.#lastBlock ?? 0)
+  #countCrash(meaning: LogMeaning): void {
+    const crashed = (how: string) => {
+      this.#crashes = { count: this.#crashes.count + 1, how: cut(how, lineCharsMax) }
+    }
+    if (meaning.kind === 'fatal' && !this.#hasEnded) crashed(meaning.error)
+    // A member opens its store again at each change of role, but starts its Raft only once.
+    this.#hasRaft ||= meaning.kind === 'raftInitialized' || isRole(meaning)
+    const isFirstLine = meaning.kind === (this.#hasRaft ? 'raftInitialized' : 'initialized')
+    const hadWorked = this.#last?.kind === 'produced' || this.#last?.kind === 'syncing'
+    if (isFirstLine && hadWorked && !this.#hasEnded) crashed('it started again without having logged an end')
+    if (isEnd(meaning)) this.#hasEnded = true
+    else if (isStart(meaning)) this.#hasEnded = false
+  }
+
+  #note(height: number, atMs: number | undefined): void {
+    const sighting = this.#heights.add(height, atMs)
+    if (sighting === 'again' && this.#twice.size < linesKept) this.#twice.add(height)
+    if (sighting === 'out of order') this.#isOutOfOrder = true
     const { from = height, to = height, count = 0 } = this.#produced ?? {}
     this.#produced = { from: Math.min(from, height), to: Math.max(to, height), count: count + 1 }
   }
@@ -210,6 +238,8 @@ export class LogReader {
   #next(errors: readonly ErrorSeen[]): string {
     if (this.#twice.size > 0)
       return 'a height was produced twice here: stop every node, and compare the hashes of these heights on all of them before anything starts again'
+    if (this.#isOutOfOrder)
+      return 'the lines of this log are not in the order of time, so its end says nothing about the node: give them oldest first, as in `cat node.log.1 node.log`, or `journalctl` without -r'
     if (this.#diskFull !== undefined) return `the disk is full: ${this.#diskFull}`
     const last = this.#last
     if (last === undefined && this.#usage > 0)
@@ -231,11 +261,19 @@ export class LogReader {
     if (last.kind === 'halted') return 'the node was stopped cleanly: start it if it should run'
     if (last.kind === 'leaderLockLost')
       return 'a leader that stops exits 1 by design: systemd starts it again. If the chain is down, start the other nodes; `evha check RUNBOOK` names them'
-    if (last.kind === 'produced' || last.kind === 'syncing')
-      return worst === undefined
-        ? 'it works at the end of this log: nothing to do'
-        : `it works at the end of this log; for its earlier errors: ${worst.cure}`
+    if (last.kind === 'produced' || last.kind === 'syncing') return this.#afterWork(worst)
     return worst?.cure ?? 'no error is known in this log: see whether later lines tell more'
+  }
+
+  #afterWork(worst: ErrorSeen | undefined): string {
+    const works = 'it works at the end of this log'
+    const { count: crashes, how } = this.#crashes
+    if (crashes === 0)
+      return worst === undefined
+        ? `${works}: nothing to do`
+        : `${works}; for its earlier errors: ${worst.cure}`
+    const cure = explainError(how)?.cure ?? 'find out why in the lines before that, and in `journalctl -k`'
+    return `${works}, but it has crashed ${crashes === 1 ? 'once' : `${crashes} times, last`} (${how}): ${cure}`
   }
 }
 
@@ -268,4 +306,5 @@ const quiet = /^\[(INFO|DEBUG|TRACE)\]/
 
 const isStart = ({ kind }: LogMeaning) =>
   kind === 'raftInitialized' || kind === 'initialized' || kind === 'configuration' || kind === 'rpcStarted'
+const isRole = ({ kind }: LogMeaning) => kind === 'leading' || kind === 'following'
 const isEnd = ({ kind }: LogMeaning) => kind === 'halted' || kind === 'fatal' || kind === 'leaderLockLost'

@@ -19,4 +19,8 @@ const unitLines = 2_000
 
 /** The last events of a unit, over all its invocations. */
 export const eventsOfUnit = async (context: CommonContext, host: Host): Promise<readonly LogEvent[]> =>
-  readLog(await runOk(context, host, lastLogOf(host.spec.unit, unitLines)))
+  readLog(await linesOfUnit(context, host))
+
+/** The same as text, with systemd's own lines. */
+export const linesOfUnit = (context: CommonContext, host: Host): Promise<string> =>
+  runOk(context, host, lastLogOf(host.spec.unit, unitLines))

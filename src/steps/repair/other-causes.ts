@@ -3,7 +3,7 @@ import { byRestart, inspectAccess } from '../../chain/da/access.ts'
 import { measureSync } from '../../check/preflight/as-member/pace.ts'
 import { raftLinkFindings } from '../../check/preflight/links.ts'
 import { kindOf } from '../../cluster/crash-loop.ts'
-import { explainError, passesByItself } from '../../evnode/log/errors.ts'
+import { explainError, lacksResources, passesByItself } from '../../evnode/log/errors.ts'
 import { fatalErrors } from '../../evnode/log/logs.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
@@ -30,13 +30,14 @@ export interface Signs {
 /** Why the member's files are not the cause; null when they may be. */
 export function otherCause({ error, others, syncMs }: Signs): string | null {
   if (ofDisk.test(error)) return 'its disk fails'
+  if (lacksResources(error)) return 'its host or its unit gives it too little'
   if (ofLink.test(error)) return 'its network is the cause'
   const isShared = others.every((errors) => errors.some((one) => kindOf(one) === kindOf(error)))
   if (isShared && !passesByItself.test(error)) return 'every member has logged this error'
   return (syncMs ?? 0) >= slowSyncMs ? `its disk takes ${Math.round(syncMs ?? 0)} ms for a sync` : null
 }
 
-/** Throws for a link, a disk, or an error that all members have. Reads only. */
+/** Throws for a link, a disk, a limit, or an error that all members have. Reads only. */
 export async function refuseOtherCauses(context: RepairContext, error: string): Promise<void> {
   const member = memberOf(context)
   const { name, unit, raftDir } = member.spec
