@@ -84,6 +84,10 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'traffic.proxies': [
     "the hosts that run [the proxy](how-it-works.md#the-proxy). Each has a `name`; one that is not a node's host also has `ssh`, and may have `paths`. `retired: true` [removes a proxy](operate.md#chores)",
   ],
+  'traffic.webSockets': [
+    "`true` lets the wallets' proxy take WebSockets, in which [`finalized` ignores DA](wallets.md#finalized-and-safe)",
+    false,
+  ],
   'traffic.fullNodes': [
     'full nodes whose execution clients [exchange pending transactions](evm.md#one-pool) with the members. Each has `name`, `ssh`, `address` and `execution`',
   ],

@@ -152,6 +152,7 @@ const traffic = z.strictObject({
   port: port.exactOptional(),
   listen: z.union([port, hostAndPort], { error: 'must be a port, or host:port' }).exactOptional(),
   proxies: z.array(proxy).max(proxiesMax).exactOptional(),
+  webSockets: flag.exactOptional(),
   fullNodes: z.array(fullNodeHost).max(fullNodesMax).exactOptional(),
 })
 

@@ -20,6 +20,8 @@ export interface Route {
   readonly port: number
   /** That port is the JSON-RPC of the execution clients, so any client at the head can answer. */
   readonly forWallets?: true
+  /** The operator accepts WebSockets there, in which `finalized` is the client's own and ignores DA. */
+  readonly webSockets?: true
   /** Where each proxy listens; the host '' is every address. */
   readonly listen: HostPort
   /** Names of nodes, or of `Traffic.hosts`. */
@@ -58,13 +60,14 @@ const isClientPort = ({ db, execution }: NodeSpec, port: number) =>
 /** A proxy holds requests while a node stops. Wallets need that only while a client stops. */
 export const holdsForNodes = ({ route }: Traffic): boolean => route !== null && route.forWallets !== true
 
-function routeOf({ port, listen = port, proxies = [] }: Written): Route | null {
+function routeOf({ port, listen = port, proxies = [], webSockets }: Written): Route | null {
   if (port === undefined || listen === undefined || proxies.length === 0) return null
   const retired = proxies.flatMap((one) => (one.retired === true ? one.name : []))
   return {
     port,
     listen: typeof listen === 'number' ? { host: '', port: listen } : listen,
     proxies: proxies.flatMap((one) => (one.retired === true ? [] : one.name)),
+    ...(webSockets === true ? { webSockets } : {}),
     ...(retired.length === 0 ? {} : { retired }),
   }
 }

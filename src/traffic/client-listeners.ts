@@ -130,6 +130,16 @@ export function walletFindings(host: string, process: ClientProcess, proxies: nu
   return found
 }
 
+const socketsRefused = (name: string): Finding =>
+  notes(
+    'traffic-port-closed',
+    name,
+    'its execution client offers WebSockets, and the proxies refuse them',
+    "in a WebSocket `finalized` and `safe` are the client's own, and name blocks that are not on DA",
+    'if wallets need them in spite of that, write traffic.webSockets: true into the runbook, then: evha check RUNBOOK --fix',
+    'its process has --ws, and the runbook has no traffic.webSockets',
+  )
+
 /** `forwarder` is where the proxies send this host's WebSockets; undefined while that is not installed. */
 export async function clientFindings(
   context: NodesContext,
@@ -142,6 +152,7 @@ export async function clientFindings(
   const { process, socket } = await clientListeners(context, host)
   if (process === null) return []
   const found = walletFindings(name, process, route.proxies.length)
+  if (route.webSockets !== true) return process.flags.has('--ws') ? [...found, socketsRefused(name)] : found
   const why = 'the proxy refuses a WebSocket with status 503 while no follower takes it'
   if (!process.flags.has('--ws')) {
     const what = 'WebSockets at the proxy do not work through it, because its execution client offers none'

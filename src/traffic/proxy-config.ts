@@ -51,6 +51,8 @@ export interface ProxyPlan {
   readonly proxies: number
   /** The chain makes blocks only for transactions, and rarely without. */
   readonly isLazy: boolean
+  /** The wallets' proxy passes WebSockets on. */
+  readonly webSockets: boolean
   /** Tells this configuration from another one in a running proxy. */
   readonly digest: string
 }

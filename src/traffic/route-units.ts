@@ -116,6 +116,7 @@ export function proxyUnit(
       digest,
       proxies: scene.route.proxies.length,
       isLazy: scene.isLazy,
+      webSockets: scene.route.webSockets === true,
     })
   const program = scene.route.forWallets ? walletProgram(targets, socket) : ''
   const digest = hash('sha256', configWith('') + program).slice(0, 16)

@@ -59,6 +59,7 @@ export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> 
   await makesBlocks(hosts, 'node-1')
   appendFileSync(hosts.runbook, 'raft: { waiveSlowerBlocks: bench }\n')
   await withRoute(hosts)
+  await writes({ 'traffic.webSockets': true })(hosts, '')
   const nonce = await ask(hosts, call('eth_getTransactionCount', rich.address, 'pending'))
   const funded = await ask(hosts, call('eth_sendRawTransactionSync', await funding(Number(nonce.result))))
   expect(funded).toMatchObject({ result: { status: '0x1' } })

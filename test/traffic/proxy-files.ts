@@ -9,6 +9,7 @@ export const haproxy = process.env['EVHA_HAPROXY_BIN'] ?? '/usr/sbin/haproxy'
 export interface ProxyKind {
   readonly isLazy?: boolean
   readonly forWallets?: boolean
+  readonly webSockets?: boolean
   readonly proxies?: number
   /** Changes the text of the program. */
   readonly edit?: (lua: string) => string
@@ -19,7 +20,7 @@ export function writeProxyFiles(
   dir: string,
   listen: HostPort,
   targets: readonly Target[],
-  { isLazy = false, forWallets = false, proxies = 1, edit = (lua) => lua }: ProxyKind,
+  { isLazy = false, forWallets = false, webSockets = false, proxies = 1, edit = (lua) => lua }: ProxyKind,
 ) {
   const [file, socket, states, lua] = [
     join(dir, 'cfg'),
@@ -36,6 +37,7 @@ export function writeProxyFiles(
     hasIpv6: false,
     targets,
     isLazy,
+    webSockets,
     proxies,
     digest: 'd',
   }

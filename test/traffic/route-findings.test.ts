@@ -15,7 +15,7 @@ node: { binary: /bin/node, home: /home, db: evm-single }
 nodes:
 ${[1, 2, 3].map((k) => `  - { name: node-${k}, ssh: root@192.0.2.${k}, address: 192.0.2.${k} }`).join('\n')}
 source: node-1
-traffic: { port: 8545, listen: 9545, proxies: [{ name: node-1 }] }
+traffic: { port: 8545, listen: 9545, webSockets: true, proxies: [{ name: node-1 }] }
 `,
   'test',
 )
@@ -60,7 +60,7 @@ test('SELinux is named on a node with a forwarder, also where that node is no pr
 })
 
 /** The findings of a client with these flags, behind a forwarder that gives this answer. */
-function behindForwarder(flags: string, answer: string) {
+function behindForwarder(flags: string, answer: string, webSockets = true) {
   const context = contextWith((_, says) =>
     says.includes('execution clients') ? `client\npid=7\nprogram=ev-reth\n${flags}\n` : '',
   )
@@ -72,7 +72,13 @@ function behindForwarder(flags: string, answer: string) {
       },
     })
   const { spec, remote } = context.source
-  return clientFindings(context, { spec, remote: { ...remote, tunnel } }, { host: spec.address, port: 9546 })
+  const { webSockets: _, ...without } = route
+  const traffic = { ...runbook.traffic, route: webSockets ? route : without }
+  return clientFindings(
+    { ...context, runbook: { ...runbook, traffic } },
+    { spec, remote: { ...remote, tunnel } },
+    { host: spec.address, port: 9546 },
+  )
 }
 
 test('check says when WebSockets do not work, and passes only a forwarder that leads to an answer', async () => {
@@ -81,6 +87,12 @@ test('check says when WebSockets do not work, and passes only a forwarder that l
   ])
   expect(await behindForwarder('--ws', '')).toMatchObject([{ id: 'traffic-port-closed', level: 'warns' }])
   expect(await behindForwarder('--ws', 'HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n')).toEqual([])
+})
+
+test("check says that the proxies refuse a client's WebSockets, until the runbook chooses them", async () => {
+  expect(await behindForwarder('--ws', '', false)).toMatchObject([
+    { level: 'notes', cure: expect.stringContaining('traffic.webSockets: true') },
+  ])
 })
 
 /** The findings of a proxy whose health checks pass from this time on. */

@@ -49,14 +49,18 @@ const errors = lines(
     `  http-error status ${status} content-type application/json lf-string "%[lua.refusal(${status})]" hdr access-control-allow-origin "*"`,
 )
 
+/** The proxy cannot change the frames of a WebSocket, so `finalized` there would be the client's, which ignores DA. */
+const refusesSockets = `
+  http-request return status 403 content-type text/plain string "This proxy takes no WebSockets. Send your calls over HTTP.\\n" if socket`
+
 /** Sorts a request into its lane. The program serves transactions, tags and large requests, and asks through the lanes itself. */
-const sorting = `  http-request set-var(txn.body) req.body
+const sorting = ({ webSockets }: ProxyPlan) => `  http-request set-var(txn.body) req.body
   http-request set-var(txn.head) req.hdrs,length
   # A request with a body opens no WebSocket, so it passes all rules for calls.
   http-request del-header Upgrade if { req.body_len gt 0 }
   acl large req.body_len,add(txn.head) ge ${bytesMax.small}
   acl relayed req.hdr(X-Evha-Relayed) -m found
-  acl socket req.hdr(Upgrade) -m found
+  acl socket req.hdr(Upgrade) -m found${webSockets ? '' : refusesSockets}
   http-request deny deny_status 403 if { req.body -m reg '${forbidden}' } || { req.hdr(Content-Encoding) -m found }
   acl asks_health method GET HEAD
   http-request return status 200 content-type text/plain string "ok\\n" if asks_health !socket !{ stopping } { lua.is_healthy -m int 1 }
@@ -130,14 +134,14 @@ ${lines(members, (one) => `  server ${one.name} ${address(one.application)} weig
   http-request deny deny_status 413 if { req.body_size gt ${bytesMax.request} }
   http-request deny deny_status 429 if { http_first_req } { lua.is_full -m int 1 }
   http-after-response set-var(proc.refused) var(proc.refused),add(1) if { status ge 500 } { var(txn.body),length gt 0 }
-${sorting}
+${sorting(plan)}
 
 # The program asks here, and so does the process from before a reload.
 frontend handed-over
   mode http
   bind ${newest} mode 666
   option http-buffer-request
-${sorting}
+${sorting(plan)}
 
 backend newest
   mode http

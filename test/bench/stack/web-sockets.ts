@@ -3,6 +3,7 @@
 import { on, once } from 'node:events'
 import type { Socket } from 'node:net'
 import { WebSocket } from 'ws'
+import { writes } from '../../fixes.ts'
 import { connectOn } from '../../hosts/connect.ts'
 import { addressOf, type Hosts } from '../../hosts/hosts.ts'
 import { leaderOf, makesBlocks } from '../../site/blocks.ts'
@@ -48,6 +49,8 @@ async function unserved(hosts: Hosts): Promise<string[]> {
 const check = (hosts: Hosts) => types(hosts, [0, 3], 'check RUNBOOK --json')
 
 export async function webSockets({ hosts }: Scene): Promise<Outcome> {
+  await writes({ 'traffic.webSockets': true })(hosts, '')
+  await types(hosts, [0], 'check RUNBOOK --fix --yes')
   const said = await types(hosts, [0], 'check RUNBOOK')
   const printed = /evha\s+restart\s+\S+\s+(--client-flag\s+ws)\s/.exec(said)?.[1]
   if (printed === undefined) throw new Miss(`check prints no command for WebSockets: ${said}`)

@@ -172,7 +172,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   })
 
   test('a WebSocket goes to a follower that has room, and is closed when that is elected', async () => {
-    const { a, b, c, url, readers } = await cluster()
+    const { a, b, c, url, readers } = await cluster({ webSockets: true })
     const open = async () => {
       const socket = new WebSocket(url.replace('http', 'ws'))
       onTestFinished(() => socket.terminate())

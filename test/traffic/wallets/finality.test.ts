@@ -6,6 +6,7 @@ import { request } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
+import { WebSocket } from 'ws'
 import { haproxy } from '../proxy-files.ts'
 import { type Answer, call, cluster, early, hashOf, send, soon, times, who } from './members.ts'
 
@@ -147,6 +148,12 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       { id: 1, error: refused },
     ])
     expect(bodies().filter((one) => /safe|finalized/i.test(one))).toEqual([])
+  })
+
+  test("no WebSocket opens unless the operator has chosen that, because its tags are the client's", async () => {
+    const { url } = await clusterAt(5)
+    const [error] = await once(new WebSocket(url.replace('http', 'ws')), 'error')
+    expect(String(error)).toContain('403')
   })
 
   test('a call that also asks for another protocol is a call like any other', async () => {

@@ -41,7 +41,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   })
 
   test("ethers' subscription goes on after its follower is elected, and misses no block", async () => {
-    const { all, a, url } = await cluster()
+    const { all, a, url } = await cluster({ webSockets: true })
     const program = `${blockBelow('wallets.md', '## A WebSocket that reconnects', 'js')}
 followBlocks('${url.replace('http', 'ws')}', 1, (number) => process.stdout.write(number + ' '))`
     const wallet = spawn(process.execPath, ['--input-type=module', '-e', program], {
