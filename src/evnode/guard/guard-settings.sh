@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The member's settings: evnode.yaml, and over it the flags of the process $pid.
 . no-links.sh
+. config-values.sh
 
 declare -A setting
 
@@ -15,20 +16,11 @@ print_config() { ([ -f "$home/config/evnode.yaml" ] && open_file "$home/config/e
 
 # Prints `SECTION.KEY VALUE`; a later line wins.
 list_settings() {
+  print_config | config_values
   { [ -z "${pid:-}" ] || tr '\0' '\n' < "/proc/$pid/cmdline"; } | awk '
-    !isFlag {
-      gsub(/["\047\r]|^\357\273\277/, "")
-      if (folded != "") print folded, $1
-      folded = ""
-      match($0, /^ */)
-      if (!sub(/:$/, "", $1) || $1 ~ /^#/) next
-      if (RLENGTH == 0) { section = $1; depth = 0 }
-      else if (depth == 0 || RLENGTH == depth) { depth = RLENGTH; print section "." $1, $2 ~ /^#/ ? "" : $2; if ($2 ~ /^[>|]/) folded = section "." $1 }
-      next
-    }
     key != "" && !/^-/ { print key, $0 }
     { key = "" }
-    sub(/^--((evnode|rollkit)[.])?/, "") { if (sub(/=/, " ")) print; else print key = $0, "true" }' <(print_config) isFlag=1 -
+    sub(/^--((evnode|rollkit)[.])?/, "") { if (sub(/=/, " ")) print; else print key = $0, "true" }'
 }
 
 # seconds_of DURATION [PARTS]: whole seconds of a duration of Go, or such parts of a second, rounded up; a day at most.
@@ -46,6 +38,7 @@ seconds_of() {
 read_settings() {
   local key value listed peer
   while read -r key value; do [[ ! $key =~ ^[a-z_.-]+$ ]] || setting[$key]=$value; done < <(list_settings)
+  for key in raft.enable node.lazy_mode; do ! is_on "${setting[$key]:-}" || setting[$key]=true; done
   peers=() rank=0
   IFS=, read -r -a listed <<< "${setting[raft.peers]:-}"
   for peer in "${listed[@]}"; do

@@ -3,9 +3,12 @@
 set -eu
 unit=$1 config=$2
 . own-path.sh
+. config-values.sh
 command=$(systemctl show "$unit" --property=ExecStart)
-raft=$(printf '%s\n' "$command" | awk '
-  FILENAME != config {
+[ -e "$config" ] || { echo "evha refuses to start $unit: $config is missing." >&2; exit 1; }
+raft=$(config_values < "$config" | sed -n 's/^raft[.]enable //p')
+raft=$(printf '%s\n' "$command" | RAFT_IN_FILE=$raft awk '
+  {
     while (match($0, /[$][{]?[A-Za-z_][A-Za-z0-9_]*[}]?/)) {
       name = substr($0, RSTART, RLENGTH)
       gsub(/[${}]/, "", name)
@@ -13,24 +16,16 @@ raft=$(printf '%s\n' "$command" | awk '
       $0 = substr($0, RSTART + RLENGTH)
     }
     words = words $0 " "
-    next
-  }
-  { sub(/(^|[ \t])#.*/, ""); gsub(/["\047\r]/, ""); $0 = tolower($0) }
-  !match($0, /[^ \t]/) { next }
-  { depth = RSTART; if (depth <= within) within = 0 }
-  /(^|[ {,])raft *:/ { within = depth; sub(/.*raft *:/, "") }
-  value == "" && (within ? match($0, /(^|[ {,])enable *: *[a-z0-9]+/) : match($0, /(^|[ {,])raft[.]enable *: *[a-z0-9]+/)) {
-    value = substr($0, RSTART, RLENGTH)
-    sub(/.*: */, "", value)
   }
   END {
+    value = ENVIRON["RAFT_IN_FILE"]
     gsub(/["\047]/, "", words)
     count = split(words, word, /[ \t]+/)
     for (i = 1; i <= count; i++)
-      if (sub(/^--(evnode|rollkit)[.]raft[.]enable/, "", word[i])) value = word[i] == "" ? "true" : tolower(substr(word[i], 2))
+      if (sub(/^--(evnode|rollkit)[.]raft[.]enable/, "", word[i])) value = word[i] == "" ? "true" : substr(word[i], 2)
     print value
-  }' config="$config" - "$config")
-case $raft in true | t | 1) exit 0 ;; esac
+  }')
+if is_on "$raft"; then exit 0; fi
 echo "evha refuses to start $unit: Raft is off in its flags or in $config, so it would sign blocks beside its cluster." >&2
 echo "To restore the configuration of a member, type on the workstation: evha repair RUNBOOK NODE" >&2
 exit 1

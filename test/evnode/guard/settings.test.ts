@@ -39,6 +39,10 @@ test.each([
   ['as Windows saves it', `\uFEFF${yaml.replaceAll('\n', '\r\n')}`],
   ['with a wider indent', yaml.replaceAll('  ', '    ')],
   ['with a folded value', yaml.replace(/peers: "(.*)"/, 'peers: >-\n    $1')],
+  ['in upper case', yaml.replaceAll(/^ *\w+:/gm, (key) => key.toUpperCase())],
+  ['with a dotted key', `node.block_time: 90s\n${yaml.replace('1m30s', '1s')}`],
+  ['with a merge key', `x: &slow {block_time: 90s}\n${yaml.replace('block_time: 1m30s', '<<: *slow')}`],
+  ['before a second document', `${yaml}---\nnode:\n  block_time: 1s\n`],
 ])('evnode.yaml %s', (_, config) => {
   expect(guard(config, `echo "\${peers[*]}" $quorum $rank $rest "\${setting[signer.signer_type]}"`)).toBe(
     '192.0.2.1/5001 2001:db8::3/5002 2 1 90 kms',
@@ -47,6 +51,11 @@ test.each([
 
 test("a pause outlasts three of DA's blocks, however slow they are", () => {
   expect(guard(yaml, 'echo $pausedMax', '--evnode.da.block_time=30s')).toBe('150')
+})
+
+test('a switch is on in each spelling', () => {
+  expect(guard('node:\n  lazy_mode: True\n', 'echo $rest')).toBe('60')
+  expect(guard('node:\n  lazy_mode: True\n', 'echo $rest', '--evnode.node.lazy_mode=0')).toBe('1')
 })
 
 test('flags win, in each spelling', () => {
