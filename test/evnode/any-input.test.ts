@@ -35,6 +35,7 @@ import {
   polledAddress,
   pollingLogsKey,
 } from '../../src/evnode/config/da-polling.ts'
+import { unitOverrides } from '../../src/evnode/config/effective.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
@@ -48,7 +49,9 @@ import {
 import { whyNotDiffer } from '../../src/evnode/config/may-differ.ts'
 import { configProblems } from '../../src/evnode/config/problems.ts'
 import { withKeyIn } from '../../src/evnode/config/raft-changes.ts'
-import { configValues, withValuesOf } from '../../src/evnode/config/text.ts'
+import { settingText, typedWord } from '../../src/evnode/config/scalar.ts'
+import { configValues, givenText, shownValue, withValuesOf } from '../../src/evnode/config/text.ts'
+import { withVariablesAsFlags } from '../../src/evnode/config/variables.ts'
 import { type Container, homeIn, keptIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
@@ -89,7 +92,7 @@ import { readTableList } from '../../src/evnode/store/table-list.ts'
 import { unitForDaAddress } from '../../src/evnode/unit/da-address.ts'
 import { daStartEnvironment, hasKeeper, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { isPlainValue, replaceFlag, withClientFlags, withService } from '../../src/evnode/unit/edit-flags.ts'
-import { environmentFiles, variablesOf } from '../../src/evnode/unit/environment.ts'
+import { environmentFiles, mayHaveSettingVariables, variablesOf } from '../../src/evnode/unit/environment.ts'
 import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 import { execWords, parseExecLine } from '../../src/evnode/unit/exec-start.ts'
 import { parseUnit } from '../../src/evnode/unit/file.ts'
@@ -305,6 +308,14 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['isExtended', (text) => isExtended(text, 'node'), 'services:\n  other:\n    extends: { service: node }\n'],
   ['unitMode', unitMode, unit],
   ['durationMs', durationMs, '1h2m3.5s'],
+  ['typedWord', (text) => settingText(typedWord(text) ?? '', 'text'), '0x1234567890abcdef'],
+  ['givenText and shownValue', (text) => shownValue('da.address', givenText('raft.snap_count', text)), '010'],
+  ['withVariablesAsFlags', (text) => withVariablesAsFlags(['start'], 'evm', [text]), 'evm_LOG.LEVEL=warn'],
+  [
+    'unitOverrides and mayHaveSettingVariables',
+    (text) => [mayHaveSettingVariables(parseUnit(text)), unitOverrides(parseUnit(text))],
+    unit,
+  ],
   ['whyNotDiffer', (text) => whyNotDiffer(text) ?? '', 'raft.peers'],
   ['readLog', readLog, log],
   ['explainError', (text) => explainError(text) ?? '', log.slice(0, 400)],
@@ -567,6 +578,14 @@ const within: Readonly<Record<string, string>> = {
   bytesField: 'readSigner',
   bytesOfField: 'membersInRaftLog',
   configDocument: 'readConfig',
+  readConfigFile: 'readConfig',
+  lineAt: 'readConfig',
+  namesOwnAddress: 'raftUnit',
+  movedAddress: 'movedListeners',
+  maySetSetting: 'mayHaveSettingVariables',
+  keyOfVariable: 'withVariablesAsFlags',
+  flagOfVariable: 'withVariablesAsFlags',
+  settingVariables: 'unitOverrides',
   crc32c: 'readTableList',
   daStartFile: 'daStartEnvironment',
   knownFaults: 'versionProblem',

@@ -38,18 +38,7 @@ test('names of an environment file count as well', () => {
 })
 
 test('every name that breaks the configuration is known', () => {
-  const names = [
-    'DA',
-    'NODE',
-    'RAFT',
-    'P2P',
-    'LOG',
-    'RPC',
-    'SIGNER',
-    'DB_PATH',
-    'CLEAR_CACHE',
-    'TESTAPP_RAFT.ENABLE',
-  ]
+  const names = ['DA', 'NODE', 'RAFT', 'P2P', 'LOG', 'RPC', 'SIGNER', 'DB_PATH', 'CLEAR_CACHE']
   expect(dangerousNames(names).map(({ name }) => name)).toEqual(names)
   expect(dangerousNames(['HOME', 'DATA', 'da', 'LOG_LEVEL'])).toEqual([])
 })

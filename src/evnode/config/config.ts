@@ -1,9 +1,8 @@
-import { type Document, isSeq } from 'yaml'
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
 import { durationMs } from './go-duration.ts'
 import { type KmsSigner, kmsSigner } from './kms.ts'
-import { configDocument, valueAt } from './text.ts'
+import { configValues, givenText } from './text.ts'
 
 export { type ConfigChanges, type ConfigValue, mergeConfig } from './text.ts'
 
@@ -58,6 +57,8 @@ export interface NodeConfig {
   readonly daSigningAddresses: readonly string[]
   /** Another account pays the fees of its submissions. */
   readonly daHasFeeGranter: boolean
+  /** The node signs its submissions itself, and sends them to a consensus endpoint. */
+  readonly daHasTxSigner: boolean
   readonly daBlockTimeMs: number
   /** How long the node waits for an answer of DA. */
   readonly daTimeoutMs: number
@@ -93,7 +94,7 @@ export type FlagValues = Readonly<Record<string, string | Secret>>
  * default. For a node with a unit use `effectiveConfig` instead. Throws EvhaError (usage).
  */
 export const readConfig = remembering((yaml: string, flags: FlagValues = {}): NodeConfig => {
-  const values = reader(configDocument(yaml), flags)
+  const values = reader(configValues(yaml), flags)
   const { text, flag, ms } = values
   const token = text('da.auth_token', '')
   const p2pListen = text('p2p.listen_address', `/ip4/0.0.0.0/tcp/${defaultP2pPort}`)
@@ -117,6 +118,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     daAuthToken: token === '' ? undefined : new Secret(token),
     daSigningAddresses: list(text('da.signing_addresses', '')),
     daHasFeeGranter: text('da.submit_options', '').includes('fee_granter_address'),
+    daHasTxSigner: flag('da.tx_signer.enabled'),
     daBlockTimeMs,
     daTimeoutMs: ms('da.request_timeout', 0) || defaultDaTimeoutMs,
     daBatchMs:
@@ -151,15 +153,14 @@ interface Reader {
   ms(key: string, absent: number): number
 }
 
-function reader(document: Document, flags: FlagValues): Reader {
+function reader(inFile: ReadonlyMap<string, string>, flags: FlagValues): Reader {
   const text = (key: string, absent: string) => {
-    const value = flags[key] ?? valueAt(document, key)
-    if (value instanceof Secret) return value.reveal().toString('utf8')
-    return value === undefined ? absent : String(isSeq(value) ? value.toJSON() : value)
+    const given = flags[key]
+    return given === undefined ? (inFile.get(key) ?? absent) : givenText(key, given)
   }
   return {
     text,
-    flag: (key) => ['true', '1', 't'].includes(text(key, 'false').toLowerCase()),
+    flag: (key) => text(key, 'false') === 'true',
     ms: (key, absent) => {
       const value = text(key, '')
       // The node reads a bare number as nanoseconds.

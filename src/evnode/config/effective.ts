@@ -1,9 +1,10 @@
 import { resolve } from 'node:path'
 import { fileNames } from '../home.ts'
+import { settingVariables } from '../unit/environment.ts'
 import { type Unit, unitValue } from '../unit/file.ts'
 import { flagOverrides, nodeCommand } from '../unit/node-command.ts'
 import { variable } from '../unit/surroundings.ts'
-import { type NodeConfig, readConfig } from './config.ts'
+import { type FlagValues, type NodeConfig, readConfig } from './config.ts'
 
 /** A node with the unit that starts it. */
 export interface StartedNode {
@@ -13,13 +14,19 @@ export interface StartedNode {
 }
 
 /**
- * The real configuration of a node: its flags, with the values that systemd fills in, override its evnode.yaml, and
- * that overrides the defaults. All code that needs a node's setting calls this. Throws EvhaError when unit or file is
- * unclear.
+ * The real configuration of a node: its flags, with the values that systemd fills in, override its variables, those
+ * its evnode.yaml, and that the defaults. All code that needs a node's setting calls this. Throws EvhaError when unit or
+ * file is unclear.
  */
 export function effectiveConfig({ unit, configText }: StartedNode): NodeConfig {
-  return readConfig(configText, flagOverrides(nodeCommand(unit)))
+  return readConfig(configText, unitOverrides(unit))
 }
+
+/** The settings that a unit's flags and variables set. evnode.yaml has no effect on them. */
+export const unitOverrides = (unit: Unit): FlagValues => ({
+  ...Object.fromEntries(settingVariables(unit).map(({ key, value }) => [key, value])),
+  ...flagOverrides(nodeCommand(unit)),
+})
 
 /**
  * The file of the node's key: `signer_path` names its directory or the file, relative to the working directory of the

@@ -1,15 +1,7 @@
+import { settings } from './settings.ts'
+
 /** The keys of `signer.kms`, besides `provider` (node.md: KMS). */
-export const kmsKeys = [
-  'aws.key_id',
-  'aws.region',
-  'aws.profile',
-  'aws.timeout',
-  'aws.max_retries',
-  'gcp.key_name',
-  'gcp.credentials_file',
-  'gcp.timeout',
-  'gcp.max_retries',
-].map((key) => `signer.kms.${key}`)
+export const kmsKeys = [...settings.keys()].filter((key) => /^signer\.kms\.\w+\./.test(key))
 
 /** A key that a KMS holds. */
 export interface KmsSigner {

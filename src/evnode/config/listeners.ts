@@ -1,7 +1,8 @@
 import { isIP } from 'node:net'
 import { hostPort } from '../../base/host-port.ts'
 import type { NodeConfig } from './config.ts'
-import { type ConfigChanges, configDocument, valueAt } from './text.ts'
+import { keysWhere, settings } from './settings.ts'
+import { type ConfigChanges, configValues } from './text.ts'
 
 /** The P2P port of an execution client whose command line names none. */
 export const defaultClientP2pPort = 30303
@@ -56,13 +57,26 @@ export function movedListener(address: string, { source, own }: Move): string {
 export const namesListener = (flag: string): boolean =>
   flag === 'kv-endpoint' || flag === 'force-inclusion-server' || flag.endsWith('listen_addr')
 
-/** The same for the listeners in an evnode.yaml. Those that are off move too, because they may be switched on later. */
+/** Whether a flag, without dashes, names an address of the node's own host. */
+export const namesOwnAddress = (flag: string): boolean =>
+  namesListener(flag) || settings.get(flag.replace(/^evnode\./, ''))?.is === 'ownAddress'
+
+/**
+ * The value of such a flag or setting on another host. evha cannot know the public address that a host would announce, so
+ * that setting is emptied, and the node announces the address on which it listens.
+ */
+export function movedAddress(name: string, value: string, move: Move): string {
+  if (namesListener(name)) return movedListener(value, move)
+  return move.source === move.own ? value : ''
+}
+
+/** The same for an evnode.yaml. Listeners that are off move too, because they may be switched on later. */
 export function movedListeners(configText: string, move: Move): ConfigChanges {
-  const document = configDocument(configText)
+  const values = configValues(configText)
   return Object.fromEntries(
-    ['instrumentation.prometheus_listen_addr', 'instrumentation.pprof_listen_addr'].flatMap((key) => {
-      const written = valueAt(document, key)
-      return typeof written === 'string' ? [[key, movedListener(written, move)]] : []
+    keysWhere(({ is }) => is === 'ownAddress').flatMap((key) => {
+      const written = values.get(key)
+      return written === undefined ? [] : [[key, movedAddress(key, written, move)]]
     }),
   )
 }

@@ -1,25 +1,12 @@
 // The settings of evnode.yaml in which the members of a running cluster may differ while they are restarted one by one.
 
-/** Each node has its own timeouts and log sizes (pkg/raft/node.go), and its own logs and metrics. */
-const own = [
-  'raft.heartbeat_timeout',
-  'raft.election_timeout',
-  'raft.leader_lease_timeout',
-  'raft.send_timeout',
-  'raft.snap_count',
-  'raft.snapshot_threshold',
-  'raft.trailing_logs',
-  'node.max_pending_headers_and_data',
-  'pruning.pruning_mode',
-  'pruning.pruning_keep_recent',
-  'pruning.pruning_interval',
-  'log.level',
-  'log.format',
-  'log.trace',
-  'instrumentation.prometheus',
-  'instrumentation.max_open_connections',
-  'instrumentation.pprof',
-] as const
+import { keysWhere } from './settings.ts'
+
+/** Each node has its own timeouts and log sizes (pkg/raft/node.go), and its own store, logs and metrics. */
+export const mayDiffer: readonly string[] = keysWhere(({ members }) => members === 'mayDiffer')
+
+/** The pace of the chain, which all members change at once. */
+export const changedTogether: readonly string[] = keysWhere(({ members }) => members === 'together')
 
 const reasons: readonly (readonly [pattern: RegExp, why: string])[] = [
   [/^raft\.(enable|node_id|raft_addr|raft_dir|peers|bootstrap)$/, 'it decides who is a member'],
@@ -34,19 +21,8 @@ const reasons: readonly (readonly [pattern: RegExp, why: string])[] = [
 
 /** Why members may not differ in a setting, as a clause; null when they may. */
 export function whyNotDiffer(key: string): string | null {
-  if ((own as readonly string[]).includes(key)) return null
+  if (mayDiffer.includes(key)) return null
   return (
     reasons.find(([pattern]) => pattern.test(key))?.[1] ?? 'evha does not know that members may differ in it'
   )
 }
-
-/** The choices for the sentence of an error. */
-export const mayDiffer: readonly string[] = own
-
-/** The pace of the chain, which all members change at once. */
-export const changedTogether: readonly string[] = [
-  'node.block_time',
-  'node.lazy_mode',
-  'node.lazy_block_interval',
-  'node.scrape_interval',
-]

@@ -1,7 +1,9 @@
 import { Secret } from '../../base/secret.ts'
+import { keyOfVariable, maySetSetting } from '../config/variables.ts'
 import { readEnvironmentFile } from './environment-file.ts'
 import { environmentValue, execWords, plainValue } from './exec-start.ts'
-import { type Unit, unitList, unitValue } from './file.ts'
+import { type Unit, unitList } from './file.ts'
+import { nodeCommand } from './node-command.ts'
 import { withSpecifiers } from './surroundings.ts'
 
 /** Variables that hide a whole section of evnode.yaml from the node (node.md: Environment). */
@@ -23,9 +25,9 @@ export function dangerousNames(names: readonly string[]): readonly DangerousName
         why: `it hides the whole section ${name.toLowerCase()} of evnode.yaml, and defaults take its place`,
       }
     }
-    if (stoppers.includes(name) || name.includes('.'))
-      return { name, why: 'the node refuses to start while it is set' }
-    return []
+    return stoppers.includes(name)
+      ? { name, why: 'a node before v1.5.2 refuses to start while it is set' }
+      : []
   })
 }
 
@@ -36,6 +38,25 @@ export function unitEnvironment(unit: Unit): readonly string[] {
   )
   const passed = unitList(unit, 'Service', 'PassEnvironment').flatMap((line) => line.split(/\s+/))
   return [...assigned, ...passed].filter((name) => name !== '')
+}
+
+/** Whether the unit's environment may set a setting of the node. */
+export const mayHaveSettingVariables = (unit: Unit): boolean =>
+  environmentFiles(unit).length > 0 || unitEnvironment(unit).some(maySetSetting)
+
+export interface SettingVariable {
+  readonly name: string
+  readonly key: string
+  readonly value: Secret
+}
+
+/** The variables of a unit that set a setting of its node. The node ignores an empty one. */
+export function settingVariables(unit: Unit): readonly SettingVariable[] {
+  const { variables = variablesOf(unit, {}, []), program = nodeCommand(unit).binary } = unit.surroundings
+  return [...variables].flatMap(([name, value]) => {
+    const key = keyOfVariable(name, program)
+    return key === undefined || value.reveal().length === 0 ? [] : { name, key, value }
+  })
 }
 
 /** A file with more variables for systemd; an optional one may be missing. */
@@ -77,13 +98,17 @@ export function variablesOf(
     return paths.length === 0 ? [] : [[`${name.toUpperCase()}_DIRECTORY`, paths.join(':')] as const]
   })
   const assigned = unitList(unit, 'Service', 'Environment').flatMap((line) =>
-    execWords(line).map((word) => {
+    execWords(line).flatMap((word) => {
       const text = environmentValue({ ...word, value: withSpecifiers(word.value, specifiers) })
       const at = text.indexOf('=')
-      return [text.slice(0, at), text.slice(at + 1)] as const
+      // systemd drops a name with any other character, such as a dot.
+      return /^[A-Za-z_]\w*=/.test(text) ? [[text.slice(0, at), text.slice(at + 1)] as const] : []
     }),
   )
   const all = new Map([...Object.entries(login), ...made, ...assigned, ...texts.flatMap(readEnvironmentFile)])
-  for (const name of (unitValue(unit, 'Service', 'UnsetEnvironment') ?? '').split(/\s+/)) all.delete(name)
+  for (const unset of unitList(unit, 'Service', 'UnsetEnvironment').flatMap(execWords).map(plainValue)) {
+    const [name = ''] = unset.split('=')
+    if (unset === name || unset === `${name}=${all.get(name)}`) all.delete(name)
+  }
   return new Map([...all].map(([name, value]) => [name, new Secret(value)]))
 }

@@ -1,6 +1,20 @@
-/** A flag or a variable whose secret value stands in the unit itself. A DA address may have a key. */
-const secret =
-  /--?(?:(?:evnode|rollkit)\.da\.auth_token|evm\.jwt-secret)["']?[= \\\n]+["']?[^$\s"'\\]|da\.address["']?[= \\\n]+["']?\w+:\/\/(?:(?!poll@)[^/?\s]*@|[^/?\s]+[/?]+\w)|^\s*Environment=.*(?:TOKEN|SECRET|PASS|KEY)\w*=/im
+import { keysWhere } from '../config/settings.ts'
+
+const flagsOf = (kind: string) =>
+  keysWhere(({ is }) => is === kind)
+    .join('|')
+    .replaceAll('.', String.raw`\.`)
+const beforeValue = String.raw`["']?[= \\\n]+["']?`
+
+/** A flag or a variable whose secret value stands in the unit itself. The address of an endpoint may have a key. */
+const secret = new RegExp(
+  [
+    String.raw`--?(?:(?:evnode|rollkit)\.(?:${flagsOf('secret')})|evm\.jwt-secret)${beforeValue}[^$\s"'\\]`,
+    String.raw`(?:${flagsOf('endpoint')})${beforeValue}\w+://(?:(?!poll@)[^/?\s]*@|[^/?\s]+[/?]+\w)`,
+    String.raw`^\s*Environment=.*(?:TOKEN|SECRET|PASS|KEY)\w*=`,
+  ].join('|'),
+  'im',
+)
 
 /** The mode of a unit's file: only root reads one with a secret. */
 export const unitMode = (text: string): number => (secret.test(text) ? 0o600 : 0o644)

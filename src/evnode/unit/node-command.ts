@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { EvhaError } from '../../base/errors.ts'
 import { Secret } from '../../base/secret.ts'
 import type { FlagValues } from '../config/config.ts'
+import { settings } from '../config/settings.ts'
 import { type ExecStart, type ExecWord, parseExecLine } from './exec-start.ts'
 import { type Unit, unitList, unitValue } from './file.ts'
 import {
@@ -48,26 +49,9 @@ export interface NodeCommand {
 }
 
 const startVerbs = ['start', 'run', 'node']
-const secretFlags = ['evnode.da.auth_token', 'evm.jwt-secret']
-/** Flags that never take the next word as their value (the node's own help, recorded). */
-const switches = new Set([
-  'evnode.clear_cache',
-  'evnode.instrumentation.pprof',
-  'evnode.instrumentation.prometheus',
-  'evnode.instrumentation.tracing',
-  'evnode.log.trace',
-  'evnode.node.aggregator',
-  'evnode.node.based_sequencer',
-  'evnode.node.lazy_mode',
-  'evnode.node.light',
-  'evnode.node.promotable',
-  'evnode.p2p.disable_connection_gater',
-  'evnode.raft.bootstrap',
-  'evnode.raft.enable',
-  'evnode.rpc.enable_da_visualization',
-  'solo-sequencer',
-  'help',
-])
+/** Flags of the applications: those with a secret, and those that never take the next word as their value. */
+const secretFlags = ['evm.jwt-secret']
+const switches = ['solo-sequencer', 'help']
 const shells = [
   'sh',
   'bash',
@@ -173,19 +157,28 @@ function flagsOf(words: readonly GivenWord[]): {
     const [, written = '', value] = /^--?([^=]+)(?:=([\s\S]*))?$/.exec(word.text) ?? []
     const name = written.replace(/^rollkit\./, 'evnode.')
     const next = words[at + 1]
-    const takesNext =
-      value === undefined && !switches.has(name) && next !== undefined && !next.text.startsWith('-')
+    const takesNext = value === undefined && next !== undefined && takesWord(name, next.text)
     if (takesNext) at += 1
     flags.push(flagOf(name, value ?? (takesNext ? next.text : 'true'), takesNext ? [word, next] : [word]))
   }
   return { flags, verbs }
 }
 
+const keyOf = (flag: string) => (flag.startsWith('evnode.') ? flag.slice('evnode.'.length) : undefined)
+
+/** A setting with a value takes any next word, even one with a dash. For other flags evha has to judge by that word. */
+function takesWord(flag: string, next: string): boolean {
+  const type = settings.get(keyOf(flag) ?? '')?.type
+  return type === undefined ? !switches.includes(flag) && !next.startsWith('-') : type !== 'switch'
+}
+
 function flagOf(name: string, value: string, given: readonly GivenWord[]): NodeFlag {
+  const key = keyOf(name)
+  const isSecret = secretFlags.includes(name) || settings.get(key ?? '')?.is === 'secret'
   return {
     name,
-    key: name.startsWith('evnode.') ? name.slice('evnode.'.length) : undefined,
-    ...(secretFlags.includes(name) ? { value: '', secret: new Secret(value) } : { value }),
+    key,
+    ...(isSecret ? { value: '', secret: new Secret(value) } : { value }),
     words: given.map(({ from }) => from),
     hasVariable: needsVariables(given.map(({ from }) => from)),
     isSplit: given.some(({ isSplit }) => isSplit),
@@ -257,8 +250,12 @@ export function passphraseFileIn(command: NodeCommand): string {
 /** Values of the command line by yaml key; they override those of evnode.yaml (node.md: Precedence). */
 export function flagOverrides({ flags, isFilled }: NodeCommand): FlagValues {
   if (!isFilled) throw blocked('ExecStart= has variables, and the environment of the unit was not read')
+  // The last value of a repeated flag counts, but those of a list add up.
+  const added = (key: string) => flags.flatMap((flag) => (flag.key === key && flag.value) || []).join(',')
   return Object.fromEntries(
-    flags.flatMap(({ key, value, secret }) => (key === undefined ? [] : [[key, secret ?? value]])),
+    flags.flatMap(({ key, value, secret }) =>
+      key === undefined ? [] : [[key, secret ?? (settings.get(key)?.type === 'list' ? added(key) : value)]],
+    ),
   )
 }
 

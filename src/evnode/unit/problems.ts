@@ -1,7 +1,8 @@
 import { failureOf } from '../../base/errors.ts'
 import type { Problem } from '../config/problems.ts'
+import { maySetSetting } from '../config/variables.ts'
 import { dangerousNames, unitEnvironment } from './environment.ts'
-import { type Unit, unitValue } from './file.ts'
+import { type Unit, unitList, unitValue } from './file.ts'
 import { nodeCommand } from './node-command.ts'
 
 const yes = (value: string | undefined) => ['yes', 'true', 'on', '1'].includes(value?.toLowerCase() ?? '')
@@ -13,6 +14,7 @@ export function unitProblems(unit: Unit, moreNames: readonly string[] = []): rea
     ...assertProblems(unit),
     ...serviceProblems(unit),
     ...environmentProblems(unit, moreNames),
+    ...passedProblems(unit),
   ]
 }
 
@@ -65,6 +67,17 @@ function serviceProblems(unit: Unit): readonly Problem[] {
     })
   }
   return problems
+}
+
+function passedProblems(unit: Unit): readonly Problem[] {
+  return unitList(unit, 'Service', 'PassEnvironment')
+    .flatMap((line) => line.split(/\s+/))
+    .filter(maySetSetting)
+    .map((name) => ({
+      problem: `the unit has PassEnvironment=${name}`,
+      why: "that variable may override a setting of the node, and its value is each host's own",
+      cure: `write the setting into evnode.yaml, and take ${name} out of PassEnvironment=`,
+    }))
 }
 
 function environmentProblems(unit: Unit, moreNames: readonly string[]): readonly Problem[] {

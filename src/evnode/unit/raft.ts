@@ -1,6 +1,7 @@
 import { blocked } from '../../base/errors.ts'
 import type { ConfigChanges, FlagValues } from '../config/config.ts'
-import { type Move, movedListener, namesListener } from '../config/listeners.ts'
+import { type Move, movedAddress, namesOwnAddress } from '../config/listeners.ts'
+import { settings as known } from '../config/settings.ts'
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
 import { execQuote } from './exec-start.ts'
 import { type Unit, unitEntries, unitList, unitValue } from './file.ts'
@@ -38,7 +39,7 @@ export interface RaftUnit {
 }
 
 /** Keys that evha manages in evnode.yaml, which a flag would override (node.md: Precedence). */
-const managed = /^(raft\..+|da\..+|p2p\.listen_address|p2p\.peers|rpc\.address|signer\.signer_path)$/
+const isManagedKey = (key: string) => known.get(key)?.is === 'evha' || /^(raft|da)\./.test(key)
 
 /** A stopping node needs up to 28 s (node.md: Stop). */
 const stopSecondsMin = 40
@@ -70,7 +71,7 @@ export function raftUnit(source: Unit, input: RaftUnitInput): RaftUnit {
   const command = nodeCommand(source)
   const staying = command.flags.filter((flag) => staysFlag(flag, input)).map(({ key }) => key ?? '')
   const moved = Object.fromEntries(
-    Object.entries(flagOverrides(command)).filter(([key]) => managed.test(key) && !staying.includes(key)),
+    Object.entries(flagOverrides(command)).filter(([key]) => isManagedKey(key) && !staying.includes(key)),
   )
   const kept = [
     withoutReplaced(source.text),
@@ -130,7 +131,7 @@ export function withoutReplaced(text: string): string {
     .join('\n')
 }
 
-const isManaged = ({ key }: NodeFlag) => key !== undefined && managed.test(key)
+const isManaged = ({ key }: NodeFlag) => key !== undefined && isManagedKey(key)
 /** The same value on every node, so it can come from the same environment file. */
 const staysFlag = ({ hasVariable, key = '' }: NodeFlag, { ownDa = [] }: RaftUnitInput) =>
   hasVariable && key.startsWith('da.') && !ownDa.includes(key)
@@ -181,9 +182,10 @@ function ownWords(flag: NodeFlag, { passphraseFile, address }: RaftUnitInput): r
   if (flag.key === 'signer.passphrase_file' && passphraseFile !== undefined) {
     return ['--evnode.signer.passphrase_file', execQuote(passphraseFile)]
   }
-  if (address === undefined || !namesListener(flag.name)) return undefined
-  const moved = movedListener(flag.value, address)
-  return moved === flag.value ? undefined : [`--${flag.name}`, execQuote(moved)]
+  if (address === undefined || !namesOwnAddress(flag.name)) return undefined
+  const moved = movedAddress(flag.name, flag.value, address)
+  if (moved === flag.value) return undefined
+  return moved === '' ? [`--${flag.name}=`] : [`--${flag.name}`, execQuote(moved)]
 }
 
 function stopSeconds(source: Unit): string {

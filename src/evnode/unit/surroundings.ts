@@ -7,6 +7,8 @@ export interface Surroundings {
   readonly specifiers: Readonly<Record<string, string>>
   /** The environment of its processes; any value may be secret. Absent when it was not read. */
   readonly variables?: ReadonlyMap<string, Secret>
+  /** The path of its program, with links resolved. Absent when no variable depends on the program's name. */
+  readonly program?: string
 }
 
 /** A word as the process gets it, and its source in the unit. */

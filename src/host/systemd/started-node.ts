@@ -1,9 +1,10 @@
 import { type Command, reads, script } from '../../base/command.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
+import { maySetSetting } from '../../evnode/config/variables.ts'
 import { withoutDaStart } from '../../evnode/unit/da-start.ts'
-import { environmentFiles, variablesOf } from '../../evnode/unit/environment.ts'
+import { environmentFiles, mayHaveSettingVariables, variablesOf } from '../../evnode/unit/environment.ts'
 import { isOwnDropIn } from '../../evnode/unit/permit.ts'
-import { needsEnvironment, parseUnit, specifiersOf, type Unit } from '../../evnode/unit/unit.ts'
+import { needsEnvironment, nodeCommand, parseUnit, specifiersOf, type Unit } from '../../evnode/unit/unit.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { readFile, readSecretFile } from '../files/files.ts'
@@ -24,8 +25,8 @@ export interface ReadUnit {
 }
 
 /**
- * The files of a unit, and the values on that host of the variables in its command line. Environment files may hold
- * secrets, so they are read only when a variable needs them, and never kept.
+ * The files of a unit, and the values on that host of its variables. Environment files may hold secrets, so they are
+ * never kept.
  */
 export async function readUnitOf(hear: ReadCommand, place: UnitPlace): Promise<ReadUnit> {
   const [text = '', ...dropIns] = await Promise.all(
@@ -48,7 +49,7 @@ export async function withVariables(
   user: string,
   orElse?: ReadCommand,
 ): Promise<Unit> {
-  if (!needsEnvironment(unit)) return unit
+  if (!needsEnvironment(unit) && !mayHaveSettingVariables(unit)) return unit
   const files = environmentFiles(unit).map(({ path }) => path)
   const read = async (on: ReadCommand) => readSurroundings(await on(inspectSurroundings(user, files)))
   const { login, texts } = await read(hear)
@@ -58,8 +59,18 @@ export async function withVariables(
     login,
     files.map((_, i) => texts[i] || (others[i] ?? '')),
   )
-  return parseUnit(unit.text, unit.dropIns, { specifiers: unit.surroundings.specifiers, variables })
+  const filled = { ...unit, surroundings: { specifiers: unit.surroundings.specifiers, variables } }
+  if (![...variables.keys()].some(maySetSetting)) return filled
+  const program = await hear(resolveProgram(nodeCommand(filled).binary))
+  return { ...filled, surroundings: { ...filled.surroundings, program: program.trim() } }
 }
+
+/** The node takes the names of its variables from its real file. A future member may not have that file yet. */
+const resolveProgram = (binary: string) =>
+  reads(
+    `resolve the links of ${binary}`,
+    script('case $1 in /*) ;; *) set -- "$(command -v "$1")" ;; esac\nreadlink -f "$1" || echo "$1"', binary),
+  )
 
 const inspectSurroundings = (user: string, files: readonly string[]) =>
   reads(

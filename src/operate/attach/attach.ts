@@ -1,5 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
+import { withVariablesAsFlags } from '../../evnode/config/variables.ts'
 import { type Container, homeIn, InNoVolume, type KeptSettings, mountOf } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type HostView, type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
@@ -30,7 +31,7 @@ import { heard, type Keys, type NamedHost, openNamed, pathsOn, undone, writeOn }
 import { readAttached } from './attached.ts'
 import { containersIn, sequencerAmong } from './containers.ts'
 import { type HomeSaving, saveHome } from './save-home.ts'
-import { findKmsFiles, inspectSettings, settingsIn, withKmsFiles } from './settings.ts'
+import { environmentIn, findKmsFiles, inspectSettings, settingsIn, withKmsFiles } from './settings.ts'
 
 export interface AttachOptions extends Keys {
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
@@ -89,7 +90,7 @@ export async function attach(
 
 async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment> {
   const listed = await heard(at, findContainers())
-  const container = sequencerAmong(containersIn(listed), at.name)
+  const { container, printed } = await withSettings(at, sequencerAmong(containersIn(listed), at.name))
   const home = homeIn(container)
   const unit = `${name}.service`
   const data = home.mount.source
@@ -104,7 +105,7 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
   const view = viewOf(at, name, { container, home, place }, listed, text)
   const seen = seenFromHost(view)
   const hasKms = view.config.kms !== null
-  const settings = settingsIn(await heard(at, inspectSettings(container.name, container.imageId)), hasKms)
+  const settings = settingsIn(printed, hasKms, container.program)
   const credentials = hasKms ? await heard(at, findKmsFiles(container.name)) : ''
   const { kept, files } = withKmsFiles(settings.kept, credentials, secretsOf(name))
   const binary = `${directoryOf(name)}/${container.program.slice(container.program.lastIndexOf('/') + 1)}`
@@ -136,8 +137,16 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
   }
 }
 
+/** The container with the settings of its environment among its arguments, and the output of `inspectSettings`. */
+async function withSettings(at: NamedHost, found: Container) {
+  const printed = await heard(at, inspectSettings(found.name, found.imageId))
+  const argv = withVariablesAsFlags(found.argv, found.program, environmentIn(printed))
+  return { container: { ...found, argv }, printed }
+}
+
 /** Throws what `prepare` would refuse once the home has its volume. */
-async function foresee(at: NamedHost, name: string, container: Container): Promise<void> {
+async function foresee(at: NamedHost, name: string, saved: Container): Promise<void> {
+  const { container } = await withSettings(at, saved)
   const home = homeIn(container)
   const inside = `/proc/${(await heard(at, pidOf(container.name))).trim()}/root${home.inside}`
   const text = await heard(at, inspectData(inside, inside, []))

@@ -1,11 +1,13 @@
 // A sequencer that a wrapper, a user's unit or a terminal has started gets a unit that starts the node itself. The node
 // keeps running.
+
 import { posix } from 'node:path'
 import { changes, reads, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { listParents, startedBy, systemUnitOf } from '../../check/preflight/starters/started-by.ts'
 import type { HostProcess } from '../../check/preflight/starters/starters.ts'
+import { keyOfVariable, withVariablesAsFlags } from '../../evnode/config/variables.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { absoluteWords, ownVariables, startLines, takenFrom } from '../../evnode/unit/of-process.ts'
@@ -99,7 +101,11 @@ export async function attachmentOf(at: NamedHost, process: HostProcess, name: st
   const program = isScript
     ? posix.resolve(workingDirectory, second)
     : process.program.replace(/ \(deleted\)$/, '')
-  const words = isScript ? rest : [second, ...rest]
+  const words = withVariablesAsFlags(
+    isScript ? rest : [second, ...rest],
+    program,
+    processEntries(value('variables')),
+  )
   const home = homeOfStart(['', ...words], workingDirectory) || defaultHome(all('home'), program)
   if (home === undefined) throw refuse('evha cannot tell its home', 'start it with --home DIR')
   const {
@@ -117,7 +123,7 @@ export async function attachmentOf(at: NamedHost, process: HostProcess, name: st
 
   const variables = ownVariables(
     processEntries(value('variables')),
-    (name) => isOwn && all('set').includes(name),
+    (name) => (isOwn && all('set').includes(name)) || keyOfVariable(name, program) !== undefined,
   )
   const start = startLines(
     [program, ...absoluteWords(words, workingDirectory, home)],

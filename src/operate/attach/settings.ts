@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { reads, script } from '../../base/command.ts'
 import { isKmsVariable, kmsFileVariables } from '../../evnode/config/kms.ts'
+import { flagOfVariable } from '../../evnode/config/variables.ts'
 import type { KeptSettings } from '../../evnode/container.ts'
 import { dangerousNames } from '../../evnode/unit/environment.ts'
 import { limitedLog } from '../../host/container/compose-file.ts'
@@ -46,21 +47,31 @@ export const inspectSettings = (container: string, imageId: string) =>
 
 /** The entrypoint has turned these into files and flags, and evha sets a member's own. */
 const isDropped = (name: string) =>
-  /PASS|SECRET|TOKEN|KEY|JWT|^(EVNODE|ROLLKIT|EVHA)_/i.test(name) || dangerousNames([name]).length > 0
+  /PASS|SECRET|TOKEN|KEY|JWT|^(EVNODE|ROLLKIT|EVHA)_/i.test(name) ||
+  name.includes('.') ||
+  dangerousNames([name]).length > 0
 
-/** What members keep of the operator's service, and the names of the variables that they do not get. */
+/** The container's variables, as `NAME=VALUE`. */
+export const environmentIn = (printed: string): readonly string[] =>
+  inspected.parse(JSON.parse(printed))[0] ?? []
+
+/**
+ * What members keep of the operator's service, and the names of the variables that they do not get. They get the
+ * variables that set a setting of `program` as flags.
+ */
 export function settingsIn(
   printed: string,
   hasKms = false,
+  program = '',
 ): {
   readonly kept: KeptSettings
   readonly dropped: readonly string[]
 } {
   const [env, host, ofImage] = inspected.parse(JSON.parse(printed.replaceAll('$', () => '$$')))
   const own = (env ?? []).filter((one) => ofImage?.includes(one) !== true && one.includes('='))
-  const variables = own.map(
-    (one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)] as const,
-  )
+  const variables = own
+    .map((one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)] as const)
+    .filter(([name]) => flagOfVariable(name, program) === undefined)
   const drops = (name: string) => isDropped(name) && !(hasKms && isKmsVariable(name))
   const { Type: driver, Config: options } = host.LogConfig
   const all = {

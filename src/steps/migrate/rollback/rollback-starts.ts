@@ -3,8 +3,9 @@ import { readFutureNode } from '../../../check/preflight/starts/needs.ts'
 import { proveStarts } from '../../../check/preflight/starts/prove.ts'
 import { isIn, probeMembers } from '../../../cluster/members.ts'
 import { daAddressKey, polledAddress } from '../../../evnode/config/da-polling.ts'
+import { unitOverrides } from '../../../evnode/config/effective.ts'
+import { settings } from '../../../evnode/config/settings.ts'
 import { configValues, withValuesOf } from '../../../evnode/config/text.ts'
-import { flagOverrides, nodeCommand } from '../../../evnode/unit/node-command.ts'
 import { digests, readDigests, readSecretFile } from '../../../host/files/files.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { serviceUser } from '../../../host/service-user.ts'
@@ -19,8 +20,11 @@ import { preparedDigests } from '../prepare-again.ts'
 /** The old evnode.yaml with the settings that the operator has changed on the member since. */
 export const carriedConfig = ({ paths }: NodeSpec) => `${paths.evha}/old/with-edits.yaml`
 
-/** The other sections make the node a member, or name its places. */
-const mayCarry = /^(pruning|log|instrumentation|node|da)\.\w+$/
+/** The other settings make the node a member, or name its places. */
+function mayCarry(key: string): boolean {
+  const { is, members } = settings.get(key) ?? {}
+  return is !== 'evha' && (members !== undefined || /^(pruning|log|instrumentation|node|da)\./.test(key))
+}
 
 type Proved = Pick<MigrationFacts['weighRollback'], 'starts' | 'single'>
 
@@ -89,13 +93,13 @@ async function carryEdits(context: MigrationContext): Promise<string[]> {
   const { next, edited } = await singleFiles(context, [])
   if (!edited.includes(configPath(spec))) return []
   const single = await readFutureNode(context, source, next)
-  const [old, flags] = [configValues(single.configText), flagOverrides(nodeCommand(single.unit))]
+  const [old, flags] = [configValues(single.configText), unitOverrides(single.unit)]
   const present = await runOk(context, source, readSecretFile(configPath(spec)))
   // The address with which a member polls DA is evha's change, and no edit of the operator.
   const isEdit = (key: string, value: string) =>
     value !== old.get(key) && (key !== daAddressKey || value !== polledAddress(old.get(key) ?? ''))
   const keys = [...configValues(present)].flatMap(([key, value]) =>
-    mayCarry.test(key) && isEdit(key, value) && !(key in flags) ? key : [],
+    mayCarry(key) && isEdit(key, value) && !(key in flags) ? key : [],
   )
   const text = new Secret(withValuesOf(single.configText, present, keys))
   if (keys.length > 0)

@@ -1,0 +1,140 @@
+// What each setting of the node is. Code that copies, prints or compares settings asks this table.
+
+/** How the node decodes a value. */
+export type SettingType = 'text' | 'switch' | 'whole' | 'fraction' | 'duration' | 'list'
+
+export type SettingKind =
+  /** It may be copied to any host, and printed. */
+  | 'plain'
+  | 'secret'
+  /** A file or a directory on the node's host. */
+  | 'path'
+  /** An address of the node's own host, which is wrong on any other. */
+  | 'ownAddress'
+  /** The address of another service. It may hold a key. */
+  | 'endpoint'
+  /** evha writes each member's own value. */
+  | 'evha'
+
+/**
+ * `mayDiffer`: it can be changed member by member. `together`: it is the pace of the chain, which all members change at
+ * once. `mustAgree`: a member with another value would not continue the same chain. Absent: none of these.
+ */
+export type AmongMembers = 'mayDiffer' | 'together' | 'mustAgree'
+
+export interface Setting {
+  readonly type: SettingType
+  readonly is: SettingKind
+  readonly members?: AmongMembers
+  /** The node's default, for a setting that evha compares; '' when it is not given. */
+  readonly absent?: string
+}
+
+const table: Readonly<Record<string, Setting>> = {
+  clear_cache: { type: 'switch', is: 'plain' },
+  db_path: { type: 'text', is: 'path' },
+  db_compactors: { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  db_value_threshold: { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  db_badger_options: { type: 'text', is: 'plain', members: 'mayDiffer' },
+
+  'raft.enable': { type: 'switch', is: 'evha' },
+  'raft.node_id': { type: 'text', is: 'evha' },
+  'raft.raft_addr': { type: 'text', is: 'evha' },
+  'raft.raft_dir': { type: 'text', is: 'evha' },
+  'raft.peers': { type: 'text', is: 'evha' },
+  'raft.bootstrap': { type: 'switch', is: 'evha' },
+  'raft.heartbeat_timeout': { type: 'duration', is: 'evha', members: 'mayDiffer' },
+  'raft.election_timeout': { type: 'duration', is: 'evha', members: 'mayDiffer' },
+  'raft.leader_lease_timeout': { type: 'duration', is: 'evha', members: 'mayDiffer' },
+  'raft.send_timeout': { type: 'duration', is: 'evha', members: 'mayDiffer' },
+  'raft.snap_count': { type: 'whole', is: 'evha', members: 'mayDiffer' },
+  'raft.snapshot_threshold': { type: 'whole', is: 'evha', members: 'mayDiffer' },
+  'raft.trailing_logs': { type: 'whole', is: 'evha', members: 'mayDiffer' },
+
+  'node.aggregator': { type: 'switch', is: 'plain' },
+  'node.based_sequencer': { type: 'switch', is: 'plain', members: 'mustAgree', absent: 'false' },
+  'node.light': { type: 'switch', is: 'plain' },
+  'node.promotable': { type: 'switch', is: 'plain' },
+  'node.catchup_timeout': { type: 'duration', is: 'plain' },
+  'node.block_time': { type: 'duration', is: 'plain', members: 'together', absent: '1s' },
+  'node.lazy_mode': { type: 'switch', is: 'plain', members: 'together', absent: 'false' },
+  'node.lazy_block_interval': { type: 'duration', is: 'plain', members: 'together', absent: '1m' },
+  'node.scrape_interval': { type: 'duration', is: 'plain', members: 'together', absent: '1s' },
+  'node.max_pending_headers_and_data': { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  'node.readiness_window_seconds': { type: 'whole', is: 'plain' },
+  'node.readiness_max_blocks_behind': { type: 'whole', is: 'plain' },
+
+  'da.address': { type: 'text', is: 'endpoint' },
+  'da.auth_token': { type: 'text', is: 'secret' },
+  'da.namespace': { type: 'text', is: 'plain', members: 'mustAgree' },
+  'da.data_namespace': { type: 'text', is: 'plain', members: 'mustAgree' },
+  'da.forced_inclusion_namespace': { type: 'text', is: 'plain', members: 'mustAgree' },
+  'da.signing_addresses': { type: 'list', is: 'plain' },
+  'da.submit_options': { type: 'text', is: 'plain' },
+  'da.start_height': { type: 'whole', is: 'plain' },
+  'da.block_time': { type: 'duration', is: 'plain' },
+  'da.request_timeout': { type: 'duration', is: 'plain' },
+  'da.mempool_ttl': { type: 'whole', is: 'plain' },
+  'da.max_submit_attempts': { type: 'whole', is: 'plain' },
+  'da.batching_strategy': { type: 'text', is: 'plain' },
+  'da.batch_size_threshold': { type: 'fraction', is: 'plain' },
+  'da.batch_max_delay': { type: 'duration', is: 'plain' },
+  'da.batch_min_items': { type: 'whole', is: 'plain' },
+  'da.tx_signer.enabled': { type: 'switch', is: 'plain' },
+  'da.tx_signer.grpc_address': { type: 'text', is: 'endpoint' },
+  'da.tx_signer.grpc_auth_token': { type: 'text', is: 'secret' },
+  'da.tx_signer.grpc_tls': { type: 'switch', is: 'plain' },
+  'da.tx_signer.key_name': { type: 'text', is: 'plain' },
+  'da.tx_signer.keyring_backend': { type: 'text', is: 'plain' },
+  'da.tx_signer.keyring_dir': { type: 'text', is: 'path' },
+  'da.tx_signer.passphrase_file': { type: 'text', is: 'path' },
+
+  'p2p.listen_address': { type: 'text', is: 'evha' },
+  'p2p.peers': { type: 'text', is: 'evha' },
+  'p2p.announce_addresses': { type: 'text', is: 'ownAddress' },
+  'p2p.allowed_peers': { type: 'text', is: 'plain' },
+  'p2p.blocked_peers': { type: 'text', is: 'plain' },
+  'p2p.disable_connection_gater': { type: 'switch', is: 'plain' },
+
+  'rpc.address': { type: 'text', is: 'evha' },
+  'rpc.enable_da_visualization': { type: 'switch', is: 'plain' },
+
+  'signer.signer_type': { type: 'text', is: 'plain' },
+  'signer.signer_path': { type: 'text', is: 'evha' },
+  'signer.passphrase_file': { type: 'text', is: 'path' },
+  'signer.kms.provider': { type: 'text', is: 'plain' },
+  'signer.kms.aws.key_id': { type: 'text', is: 'plain' },
+  'signer.kms.aws.region': { type: 'text', is: 'plain' },
+  'signer.kms.aws.profile': { type: 'text', is: 'plain' },
+  'signer.kms.aws.timeout': { type: 'duration', is: 'plain' },
+  'signer.kms.aws.max_retries': { type: 'whole', is: 'plain' },
+  'signer.kms.gcp.key_name': { type: 'text', is: 'plain' },
+  'signer.kms.gcp.credentials_file': { type: 'text', is: 'path' },
+  'signer.kms.gcp.timeout': { type: 'duration', is: 'plain' },
+  'signer.kms.gcp.max_retries': { type: 'whole', is: 'plain' },
+
+  'pruning.pruning_mode': { type: 'text', is: 'plain', members: 'mayDiffer' },
+  'pruning.pruning_keep_recent': { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  'pruning.pruning_interval': { type: 'duration', is: 'plain', members: 'mayDiffer' },
+
+  'log.level': { type: 'text', is: 'plain', members: 'mayDiffer' },
+  'log.format': { type: 'text', is: 'plain', members: 'mayDiffer' },
+  'log.trace': { type: 'switch', is: 'plain', members: 'mayDiffer' },
+
+  'instrumentation.prometheus': { type: 'switch', is: 'plain', members: 'mayDiffer' },
+  'instrumentation.prometheus_listen_addr': { type: 'text', is: 'ownAddress' },
+  'instrumentation.max_open_connections': { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  'instrumentation.pprof': { type: 'switch', is: 'plain', members: 'mayDiffer' },
+  'instrumentation.pprof_listen_addr': { type: 'text', is: 'ownAddress' },
+  'instrumentation.tracing': { type: 'switch', is: 'plain' },
+  'instrumentation.tracing_endpoint': { type: 'text', is: 'endpoint' },
+  'instrumentation.tracing_service_name': { type: 'text', is: 'plain' },
+  'instrumentation.tracing_sample_rate': { type: 'fraction', is: 'plain' },
+}
+
+/** The settings that evha knows, by dotted key. */
+export const settings: ReadonlyMap<string, Setting> = new Map(Object.entries(table))
+
+/** The keys of the settings that `fits` chooses, in the table's order. */
+export const keysWhere = (fits: (setting: Setting) => boolean): string[] =>
+  [...settings].flatMap(([key, setting]) => (fits(setting) ? key : []))
