@@ -115,6 +115,8 @@ export interface Smoke {
   readonly tried?: UnitTrial
   /** The nodes that have signed with the KMS. */
   readonly signed?: readonly string[]
+  /** The nodes whose DA namespaces could not be compared with the live sequencer's. */
+  readonly namespacesUnknown?: readonly string[]
 }
 
 /** The stores of stopped members, and the one from which the chain continues. */

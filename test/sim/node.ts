@@ -1,4 +1,5 @@
 import { type NodeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import { fileNames } from '../../src/evnode/home.ts'
 import { homeOfStart } from '../../src/evnode/unit/unit.ts'
 import { keyAsidePath } from '../../src/host/fence/key-aside.ts'
@@ -192,6 +193,12 @@ export class SimNode implements Running {
     }
     const config = configOf(yaml, this.#argv)
     this.config = config
+    const [header, data] = [config.daNamespace, config.daDataNamespace || config.daNamespace].map(
+      namespaceHexOf,
+    )
+    this.#log(
+      `"level":"info","headerNamespace":"0x${header}","dataNamespace":"0x${data}","message":"namespaces"`,
+    )
     const passphrase = this.#flag('passphrase_file')
     if (passphrase !== null && !files.exists(passphrase)) {
       this.fail('passphrase file is not there')

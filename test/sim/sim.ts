@@ -1,3 +1,4 @@
+import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import { proposerAddressOf } from '../../src/evnode/signer.ts'
 import type { GateQuestion } from '../../src/run/observer.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
@@ -107,7 +108,7 @@ export class Sim {
     this.random = new Random(seed)
     this.runbook = runbookOf(nodes, isBare)
     this.quorum = this.runbook.quorum
-    this.chain = new Chain(chainId, proposerAddressOf(publicKey), '00'.repeat(29))
+    this.chain = new Chain(chainId, proposerAddressOf(publicKey), namespaceHexOf('sim-ns'))
     this.modelled = modelledScripts(this.runbook.source)
     this.hosts = this.runbook.nodes.map((spec) => new SimHost(this, spec))
     for (const host of this.hosts) this.#layHost(host)

@@ -1,4 +1,4 @@
-import { smoke } from '../../cluster/member/trial/smoke.ts'
+import { smoke, tryMembers } from '../../cluster/member/trial/smoke.ts'
 import { checkConfigs, seeBlock, startSource, unfence } from './abort/restart-source.ts'
 import { disarm, returnDecision } from './abort/return-decision.ts'
 import { killCopies, revokePermits, stopRaft } from './abort/stop-cluster.ts'
@@ -45,7 +45,7 @@ export const steps: MigrationSteps = {
     // The copy may have taken hours, and a trial that has failed is repeated after the operator's fix.
     apply: async (context) => {
       if (!context.dryRun) for (const line of await prepareAgain(context)) context.tell(line)
-      return smoke.apply(context)
+      return tryMembers({ ...context, continuesSource: true })
     },
   },
   weighCutover: collectCutoverEvidence,

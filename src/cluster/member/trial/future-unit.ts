@@ -1,4 +1,4 @@
-import { type Command, changes, script } from '../../../base/command.ts'
+import { type Command, changes, sh } from '../../../base/command.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { withoutKeeper } from '../../../evnode/unit/da-start.ts'
 import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
@@ -56,6 +56,8 @@ export async function prepareTrialUnit(context: TrialContext, host: Host): Promi
     besideLive,
     tellsWhenUp,
     ...key,
+    // A higher level would hide the line with its namespaces.
+    ...(context.continuesSource ? { settings: { 'log.level': 'info' } } : {}),
     ...context.instead,
   }
   const frame = besideLive ? null : frameUnit(unit, input)
@@ -93,25 +95,25 @@ async function loadFutureUnit(context: TrialContext, host: Host): Promise<Unit> 
 export const futureConfigPath = (context: TrialContext, spec: NodeSpec) =>
   context.instead?.config ?? (isStaged(context, { spec }) ? staged(spec).config : configPath(spec))
 
-/** The config as the cluster will read it; key, genesis and node key are links, not copies. */
+/**
+ * The config as the cluster will read it; key and node key are links, not copies. The chain of its genesis begins in the
+ * year 2200, so the node signs nothing even if some setting lets it lead (node.md: Start time).
+ */
 export function installScratch(context: TrialContext, spec: NodeSpec): Command {
   const there = homeFiles(scratchOf(spec))
   return changes(
     'write a scratch home',
-    script(
-      `scratch=$1 raft=$2 user=$3 config=$4 to=$5 aside=$6
-shift 6
-rm -rf "$scratch"
-mkdir -p "\${to%/*}" "$raft"
-cp "$config" "$to"
-while [ "$#" -gt 1 ]; do if [ -e "$1$aside" ]; then ln -s "$1$aside" "$2"; else ln -s "$1" "$2"; fi; shift 2; done
-if [ -n "$user" ]; then chown -R "$user" "$scratch" "$raft"; fi`,
-      scratchOf(spec),
-      spec.raftDir,
-      serviceUser(context, spec),
-      futureConfigPath(context, spec),
-      there.config,
-      asideSuffix,
+    sh(
+      'write-scratch-home.sh',
+      {
+        scratch: scratchOf(spec),
+        raft: spec.raftDir,
+        user: serviceUser(context, spec),
+        config: futureConfigPath(context, spec),
+        to: there.config,
+        aside: asideSuffix,
+        genesis: there.genesis,
+      },
       ...[genesisPath(spec), there.genesis, nodeKeyPath(spec), there.nodeKey, signerPath(spec), there.signer],
     ),
   )

@@ -12,9 +12,11 @@ import { raftMembers } from '../../../host/members.ts'
 import { serviceUser } from '../../../host/service-user.ts'
 import { withVariables } from '../../../host/systemd/started-node.ts'
 import { endUnit } from '../../../host/systemd/systemd.ts'
+import type { Smoke } from '../../../step/facts.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../../step/step.ts'
 import { futureConfigPath, installScratch, type OnTrial, prepareTrialUnit } from './future-unit.ts'
+import { proveNamespaces } from './namespaces.ts'
 import { makeThrowawayKey, trySigning } from './signing.ts'
 import {
   endTrials,
@@ -40,27 +42,7 @@ export const smoke: Step<'smoke', TrialFacts> = {
     `on ${nodes.length} nodes at once: start the member's unit without its node, then with the node on an empty scratch home in a private network; wait until its Raft directory names exactly the members of the runbook, stop it`,
     'start it a second time, from its new Raft directory',
   ],
-  apply: async (context) => {
-    const at = new Date(context.now()).toISOString()
-    const tried = await onEach(context.nodes, async (host): Promise<Start> => {
-      // Nobody knows what an interrupted trial has proved of a KMS.
-      if (
-        host.spec.kms !== undefined ||
-        (await runOk(context, host, readStamp(host.spec))) !== stampOf(context)
-      )
-        return bootstrap(context, host)
-      // The gate tries it once more, because nobody knows which unit bootstrapped it.
-      return { ms: context.facts.smoke?.startMs[host.spec.name] ?? 0, unit: '' }
-    })
-    const of = <T>(pick: (start: Start) => T) =>
-      Object.fromEntries(Object.entries(tried).map(([name, start]) => [name, pick(start)]))
-    const signed = Object.keys(tried).filter((name) => tried[name]?.signs === true)
-    return {
-      ...(signed.length === 0 ? {} : { signed }),
-      startMs: of(({ ms }) => ms),
-      tried: { at, units: of(({ unit }) => unit) },
-    }
-  },
+  apply: tryMembers,
   verify: async (context, measured) => {
     const stamp = stampOf(context)
     const stamps = await onEach(context.nodes, (host) => runOk(context, host, readStamp(host.spec)))
@@ -72,6 +54,30 @@ export const smoke: Step<'smoke', TrialFacts> = {
     if (measured?.startMs === undefined) return notYet('evha did not see the end of the trial start')
     return done({ stamp, ...measured, startMs: measured.startMs })
   },
+}
+
+export async function tryMembers(context: TrialContext): Promise<Omit<Smoke, 'stamp'>> {
+  const at = new Date(context.now()).toISOString()
+  const tried = await onEach(context.nodes, async (host): Promise<Start> => {
+    // Nobody knows what an interrupted trial has proved of a KMS.
+    if (
+      host.spec.kms !== undefined ||
+      (await runOk(context, host, readStamp(host.spec))) !== stampOf(context)
+    )
+      return bootstrap(context, host)
+    // The gate tries it once more, because nobody knows which unit bootstrapped it.
+    return { ms: context.facts.smoke?.startMs[host.spec.name] ?? 0, unit: '' }
+  })
+  const of = <T>(pick: (start: Start) => T) =>
+    Object.fromEntries(Object.entries(tried).map(([name, start]) => [name, pick(start)]))
+  const signed = Object.keys(tried).filter((name) => tried[name]?.signs === true)
+  const unnamed = Object.keys(tried).filter((name) => tried[name]?.namesNamespaces === false)
+  return {
+    ...(unnamed.length === 0 ? {} : { namespacesUnknown: unnamed }),
+    ...(signed.length === 0 ? {} : { signed }),
+    startMs: of(({ ms }) => ms),
+    tried: { at, units: of(({ unit }) => unit) },
+  }
 }
 
 /** Ends the trials and moves their Raft directories aside; safe to repeat. */
@@ -104,6 +110,8 @@ export async function tryKept(context: TrialContext, host: Host): Promise<void> 
     await tryKms(context, host, unit)
     await startTrial(context, host, 'smoke', unit.alone)
     await seenRunning(context, host)
+    if (!(await proveNamespaces(context, host)))
+      context.tell(`evha could not compare the DA namespaces of ${host.spec.name} with the live sequencer's`)
   })
 }
 
@@ -141,6 +149,8 @@ interface Start {
   readonly unit: string
   /** It has signed with the KMS. */
   readonly signs?: boolean
+  /** False when its DA namespaces could not be compared with the live sequencer's. */
+  readonly namesNamespaces?: boolean
 }
 
 async function bootstrap(context: TrialContext, host: Host): Promise<Start> {
@@ -182,7 +192,8 @@ async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
   await runOk(context, host, endUnit(trialUnit(host.spec, 'smoke')))
   await startTrial(context, host, 'smoke', unit.alone)
   await seenRunning(context, host)
-  return { ms: beforeMs + upMs - framedMs, unit: unit.digest, signs }
+  const namesNamespaces = await proveNamespaces(context, host)
+  return { ms: beforeMs + upMs - framedMs, unit: unit.digest, signs, namesNamespaces }
 }
 
 /** With a KMS: proves it, and makes the key for the private network. True when the host has signed. */

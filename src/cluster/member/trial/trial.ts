@@ -29,6 +29,8 @@ export interface TrialFacts {
 export type TrialContext = StepContext<TrialFacts> & {
   /** Only for a host of a running cluster: whether its member runs beside the trial. */
   readonly besideLive?: boolean
+  /** The member takes over from the source, which still runs. */
+  readonly continuesSource?: true
   /** The files to try in place of the member's; `config` is a path. */
   readonly instead?: Pick<TrialInput, 'moreAddresses' | 'binary' | 'settings'> & {
     readonly unit: Unit

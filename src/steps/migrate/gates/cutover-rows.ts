@@ -46,6 +46,7 @@ export async function cutoverRows(
     ...(await predictedPaceRows(context)),
     ...(await copiedImageRows(context, source)),
     ...kmsRows(context),
+    ...namespaceRows(context),
     ...routeRows(context),
     ...notes.map((one) => ['no route', one] as const),
     ...(await neighbourRows(context, source)),
@@ -65,6 +66,17 @@ export async function cutoverRows(
 
 const ago = (ms: number) =>
   ms < 90_000 ? `${Math.max(0, Math.round(ms / 1000))} s ago` : `${Math.round(ms / 60_000)} min ago`
+
+function namespaceRows({ facts }: MigrationContext): GateEvidence['evidence'] {
+  const nodes = facts.smoke?.namespacesUnknown
+  if (nodes === undefined) return []
+  return [
+    [
+      'namespaces',
+      `unknown: evha could not compare those of ${nodes.join(', ')} on trial with the live sequencer's`,
+    ],
+  ]
+}
 
 function kmsRows(context: MigrationContext): GateEvidence['evidence'] {
   const words = kmsInWords(context)

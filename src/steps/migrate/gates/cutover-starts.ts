@@ -41,7 +41,7 @@ export async function proveCutover(
     gate: 'cutover',
     earlier,
     fallback: { mode: 'single', on: [source] },
-    goal: { mode: 'raft', on: nodes, trial: (host) => tryKept(context, host) },
+    goal: { mode: 'raft', on: nodes, trial: (host) => tryKept({ ...context, continuesSource: true }, host) },
     ...(smoked === undefined || Object.values(smoked.units).includes('')
       ? {}
       : { goalTriedMs: Date.parse(smoked.at) }),
