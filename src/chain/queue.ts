@@ -13,7 +13,15 @@ import { runOk } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 
 /** How many transactions wait in a store's queue, or why that is not known. */
-export type Queued = number | { readonly unknown: string }
+export type Queued = number | (Unknown & { /** The survey had failed too. */ readonly wasForeseen?: true })
+type Unknown = { readonly unknown: string }
+
+/** What was read of a running store, or why its queue will not be readable; undefined when there is nothing to read ahead. */
+export type Survey = TableSurvey | Unknown | undefined
+
+const unknownBy = (thrown: unknown): Unknown => ({
+  unknown: thrown instanceof Error ? thrown.message : String(thrown),
+})
 
 const outputBytesMax = 2 * queueBytesMax
 
@@ -39,17 +47,17 @@ function filesOn(context: CommonContext, host: Host): StoreFiles {
  * Reads ahead, while the node runs, the part of a count that grows with the store. It holds until the node's next start.
  * Never rejects: without a survey the count reads that part itself.
  */
-export async function surveyStore(context: CommonContext, host: Host): Promise<TableSurvey | undefined> {
-  return surveyTables(filesOn(context, host)).catch(() => undefined)
+export async function surveyStore(context: CommonContext, host: Host): Promise<Survey> {
+  return surveyTables(filesOn(context, host)).catch(unknownBy)
 }
 
-/** Counts the transactions in the queue of a cleanly stopped store. It only reads files, and never rejects. */
+/** Counts the transactions in the queue of a closed store. It only reads files, and never rejects. */
 export async function queuedTransactions(
   context: CommonContext,
   host: Host,
-  survey?: TableSurvey,
+  survey?: Survey,
 ): Promise<Queued> {
-  return countQueue(filesOn(context, host), survey).catch((thrown: unknown) => ({
-    unknown: thrown instanceof Error ? thrown.message : String(thrown),
-  }))
+  const files = filesOn(context, host)
+  if (survey === undefined || !('unknown' in survey)) return countQueue(files, survey).catch(unknownBy)
+  return countQueue(files).catch((thrown: unknown) => ({ ...unknownBy(thrown), wasForeseen: true }))
 }

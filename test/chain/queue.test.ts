@@ -21,7 +21,7 @@ import { localStore } from './local-store.ts'
 
 type Recorded = Record<string, { readonly queued: number; readonly files: Record<string, string> }>
 
-const stores = ['stores/of-the-node.json.gz', 'stores/compacted.json.gz']
+const stores = ['stores/of-the-node.json.gz', 'stores/compacted.json.gz', 'stores/uncompressed.json.gz']
   .map((name) => readFileSync(join(import.meta.dirname, '../fixtures/evnode', name)))
   .flatMap((bytes) => Object.entries(JSON.parse(gunzipSync(bytes).toString()) as Recorded))
   .map(([name, { queued, files }]) => ({
@@ -53,7 +53,7 @@ test('after traffic the newest table is enough', async () => {
 test('a survey holds when the list of tables has grown, and is dropped when the list is another one', async () => {
   const { home } = install('empty after traffic')
   const survey = await surveyStore(...localStore(home))
-  expect(survey?.list.levels.size).toBe(1)
+  expect(survey).toHaveProperty('list.levels.size', 1)
   install('after two more starts', home)
   expect(await queuedTransactions(...localStore(home), survey)).toBe(11)
   expect(await queuedTransactions(...localStore(install('seed 34').home), survey)).toBe(2)

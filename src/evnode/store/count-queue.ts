@@ -35,20 +35,28 @@ function listIn(piece: Piece | undefined, at: number): Buffer {
   return piece.bytes
 }
 
+const isOfStandIn = (list: Buffer) => list.toString('latin1', 0, 1) === '{'
+
 /** Reads all that grows with the store's size. Throws when it cannot. */
-export async function surveyTables(files: StoreFiles): Promise<TableSurvey> {
-  const list = readTableList(listIn((await files.ranges([listFrom(0)]))[0], 0))
+export async function surveyTables(files: StoreFiles): Promise<TableSurvey | undefined> {
+  const bytes = listIn((await files.ranges([listFrom(0)]))[0], 0)
+  if (isOfStandIn(bytes)) return undefined
+  const list = readTableList(bytes)
   return { list, firstKeys: await firstKeysOf(files, list, new Map()) }
 }
 
-async function firstKeysOf(files: StoreFiles, { levels }: TableList, known: TableSurvey['firstKeys']) {
+async function firstKeysOf(
+  files: StoreFiles,
+  { levels, uncompressed }: TableList,
+  known: TableSurvey['firstKeys'],
+) {
   const unread = [...levels].filter(([table, level]) => level > 0 && !known.has(table))
   const firstKeys = new Map(known)
   if (unread.length === 0) return firstKeys
   const heads = await files.heads(unread.map(([table]) => tableFile(table)))
   for (const [table] of unread) {
     const head = heads.get(tableFile(table))
-    if (head !== undefined) firstKeys.set(table, firstKeyIn(head))
+    if (head !== undefined) firstKeys.set(table, firstKeyIn(head, uncompressed.has(table)))
   }
   return firstKeys
 }
@@ -72,7 +80,7 @@ async function queuedValues(files: StoreFiles, survey: TableSurvey | undefined):
   const bytes = listIn(piece, at)
   if (survey !== undefined && !known?.equals(bytes.subarray(0, known.length)))
     return queuedValues(files, undefined)
-  if (survey === undefined && bytes.toString('latin1', 0, 1) === '{') return queuedInText(bytes)
+  if (survey === undefined && isOfStandIn(bytes)) return queuedInText(bytes)
   const list = readTableList(bytes, survey?.list)
   const run = runner(files)
   // On a chain with traffic the table that the stop wrote says everything.
@@ -138,7 +146,9 @@ function* queueEntries(
   list: TableList,
   areAll: boolean,
 ): Reading<Entry[] | null> {
-  const tables = yield* together(numbers.map((number) => openTable(number, queuePrefix)))
+  const tables = yield* together(
+    numbers.map((number) => openTable(number, queuePrefix, list.uncompressed.has(number))),
+  )
   tables.sort((one, other) => Number(other.newestVersion - one.newestVersion))
   const ends = yield* together(tables.map((table) => sinceSealed(table, list.flushed.includes(table.number))))
   const found = ends.findIndex((entries) => entries !== null)

@@ -21,6 +21,7 @@ export interface Block {
 
 export interface Table {
   readonly number: number
+  readonly isUncompressed: boolean
   readonly newestVersion: bigint
   /** The blocks that may have keys with the prefix, in order, and the next one, whose checksum proves their end. */
   readonly blocks: readonly Block[]
@@ -38,8 +39,8 @@ export const tableFile = (number: number) => fileOf(number, immutableSuffix)
 const keyOf = (versioned: Buffer) => versioned.toString('latin1', 0, versioned.length - versionBytes)
 
 /** The first key of a table, perhaps cut off, from its head. No checksum covers so little. */
-export function firstKeyIn(head: Buffer): string {
-  const plain = unsnap(head, tableHeadBytes)
+export function firstKeyIn(head: Buffer, isUncompressed = false): string {
+  const plain = isUncompressed ? head : unsnap(head, tableHeadBytes)
   return plain.toString('latin1', 4, 4 + plain.readUInt16LE(2) - versionBytes)
 }
 
@@ -77,7 +78,7 @@ class Index {
 }
 
 /** Reads little of the index: it is written backwards, so the last blocks come first, after a large filter. */
-export function* openTable(number: number, prefix: string): Reading<Table> {
+export function* openTable(number: number, prefix: string, isUncompressed = false): Reading<Table> {
   const file = tableFile(number)
   const [tail] = yield [{ file, at: -tailBytes, length: tailBytes }]
   if (!tail) throw new Unreadable(`${file} is missing`)
@@ -95,11 +96,11 @@ export function* openTable(number: number, prefix: string): Reading<Table> {
   const newestVersion = versionAt === undefined ? 0n : index.bytes(versionAt, 8).readBigUInt64LE()
   yield* load(list, Math.min(end - list, Math.floor((end - list) / 8) + tailBytes))
   try {
-    return { number, newestVersion, blocks: blocksWith(index, list, start, prefix) }
+    return { number, isUncompressed, newestVersion, blocks: blocksWith(index, list, start, prefix) }
   } catch (thrown) {
     if (!(thrown instanceof RangeError)) throw thrown
     yield* load(list, end - list)
-    return { number, newestVersion, blocks: blocksWith(index, list, start, prefix) }
+    return { number, isUncompressed, newestVersion, blocks: blocksWith(index, list, start, prefix) }
   }
 }
 
@@ -123,13 +124,14 @@ function blocksWith(index: Index, list: number, dataEnd: number, prefix: string)
 }
 
 /** All entries of successive blocks: by key, and the newest version of a key first. */
-export function* entriesOf({ number }: Table, blocks: readonly Block[]): Reading<Entry[]> {
+export function* entriesOf({ number, isUncompressed }: Table, blocks: readonly Block[]): Reading<Entry[]> {
   const [first, last] = [blocks[0], blocks.at(-1)]
   if (first === undefined || last === undefined) return []
   const file = tableFile(number)
   const bytes = yield* whole({ file, at: first.at, length: last.at + last.length - first.at })
   return blocks.flatMap((block) => {
-    const plain = unsnap(bytes.subarray(block.at - first.at, block.at - first.at + block.length))
+    const stored = bytes.subarray(block.at - first.at, block.at - first.at + block.length)
+    const plain = isUncompressed ? stored : unsnap(stored)
     const end = plain.length - 4 - plain.readUInt32BE(plain.length - 4)
     const sum = fieldsOf(plain.subarray(end, -4))?.find((field) => field.number === 2)?.varint ?? 0n
     const isRight = plain.subarray(4, 4 + plain.readUInt16LE(2)).equals(block.first)
