@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { decodeHeader, encodeHeader, type Header, libp2pPublicKey, rawPublicKey, signedBy } from './block.ts'
+import { dataHashOf } from './block-data.ts'
 import { proposerAddressOf } from './signer.ts'
 import { bytesField, fieldsOf, messageField } from './wire.ts'
 
@@ -43,6 +44,36 @@ export function decodeHeaderBlob(blob: Buffer): HeaderBlob | undefined {
         signedBy(signerPubKey, headerBytes, signature)
       )
     },
+  }
+}
+
+/** A block's data on DA. */
+export interface DataBlob {
+  readonly chainId: string
+  readonly height: number
+  /** As in the block's header. */
+  readonly dataHash: string
+  /** libp2p's encoding, base64. */
+  readonly signerPubKey: string
+  /** That key has signed it. */
+  readonly validSignature: boolean
+}
+
+/** The data in a DA blob: metadata and transactions, a signature over these, and the signer. undefined for anything else. */
+export function decodeDataBlob(blob: Buffer): DataBlob | undefined {
+  const fieldIn = (message: Buffer | undefined, number: number) =>
+    message && fieldsOf(message)?.find((field) => field.number === number)
+  const data = fieldIn(blob, 1)?.bytes
+  const metadata = fieldIn(data, 1)?.bytes
+  const height = fieldIn(metadata, 2)?.varint
+  if (data === undefined || height === undefined) return undefined
+  const signerPubKey = fieldIn(fieldIn(blob, 3)?.bytes, 2)?.bytes?.toString('base64') ?? ''
+  return {
+    chainId: fieldIn(metadata, 1)?.bytes?.toString() ?? '',
+    height: Number(height),
+    dataHash: dataHashOf(fieldsOf(data)?.flatMap(({ number, bytes }) => (number === 2 && bytes) || []) ?? []),
+    signerPubKey,
+    validSignature: signedBy(signerPubKey, data, fieldIn(blob, 2)?.bytes?.toString('base64') ?? ''),
   }
 }
 

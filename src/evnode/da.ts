@@ -40,6 +40,8 @@ export interface DaClient {
    * twice, and anybody may have written it: see `validSignature`.
    */
   headerBlobs(daHeight: number, namespaceHex: string): Promise<Answer<readonly HeaderBlob[]>>
+  /** The bytes of all blobs in these namespaces at one DA height. */
+  blobs(daHeight: number, namespacesHex: readonly string[]): Promise<Answer<readonly Buffer[]>>
 }
 
 export interface DaTip {
@@ -141,6 +143,15 @@ export function daClient(open: Open, options: DaOptions): DaClient {
     const answer = await call(method, [])
     return answer.kind === 'ok' ? headIn(answer.value) : answer
   }
+  const blobs: DaClient['blobs'] = async (daHeight, namespacesHex) => {
+    const namespaces = namespacesHex.map((hex) =>
+      Buffer.from(hex.replace(/^0x/, ''), 'hex').toString('base64'),
+    )
+    const answer = await call('blob.GetAll', [daHeight, namespaces])
+    if (answer.kind === 'refused' && answer.message.includes('blob: not found'))
+      return { kind: 'ok', value: [] }
+    return answer.kind === 'ok' ? blobsIn(answer.value, namespaces) : answer
+  }
   return {
     head: async () => {
       const [first, network] = await Promise.all([
@@ -199,12 +210,11 @@ export function daClient(open: Open, options: DaOptions): DaClient {
         ? { kind: 'garbled', why: 'the balance has no amount' }
         : { kind: 'ok', value: amount }
     },
+    blobs,
     headerBlobs: async (daHeight, namespaceHex) => {
-      const namespace = Buffer.from(namespaceHex.replace(/^0x/, ''), 'hex').toString('base64')
-      const answer = await call('blob.GetAll', [daHeight, [namespace]])
-      if (answer.kind === 'refused' && answer.message.includes('blob: not found'))
-        return { kind: 'ok', value: [] }
-      return answer.kind === 'ok' ? blobsIn(answer.value, namespace) : answer
+      const answer = await blobs(daHeight, [namespaceHex])
+      if (answer.kind !== 'ok') return answer
+      return { kind: 'ok', value: answer.value.flatMap((blob) => decodeHeaderBlob(blob) ?? []) }
     },
   }
 }
@@ -227,12 +237,13 @@ function tipIn(result: unknown): DaTip {
   return { network: String(header['chain_id'] ?? ''), timeMs: timeMs > 0 ? timeMs : null }
 }
 
-function blobsIn(result: unknown, namespace: string): Answer<readonly HeaderBlob[]> {
+function blobsIn(result: unknown, namespaces: readonly unknown[]): Answer<readonly Buffer[]> {
   if (result === null) return { kind: 'ok', value: [] }
   if (!Array.isArray(result)) return { kind: 'garbled', why: 'blob.GetAll gave no list' }
-  const headers = result.flatMap((blob: unknown) => {
-    if (!isObject(blob) || blob['namespace'] !== namespace || typeof blob['data'] !== 'string') return []
-    return decodeHeaderBlob(Buffer.from(blob['data'], 'base64')) ?? []
-  })
-  return { kind: 'ok', value: headers }
+  const value = result.flatMap((blob: unknown) =>
+    isObject(blob) && namespaces.includes(blob['namespace']) && typeof blob['data'] === 'string'
+      ? Buffer.from(blob['data'], 'base64')
+      : [],
+  )
+  return { kind: 'ok', value }
 }

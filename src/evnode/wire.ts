@@ -26,7 +26,7 @@ export function messageField(number: number, value: Buffer): Buffer {
   return Buffer.concat([varint((BigInt(number) << 3n) | 2n), varint(BigInt(value.length)), value])
 }
 
-function varint(value: bigint): Buffer {
+export function varint(value: bigint): Buffer {
   const bytes: number[] = []
   let rest = BigInt.asUintN(64, value)
   while (rest > 127n) {

@@ -47,17 +47,16 @@ const prepares = stateOf('prepare', 'alone', ['reversible', 'preflight'], callab
 const switches = stateOf('after', 'upgrading', ['reversible'], callable)
 const cleans = stateOf('after', 'upgrading', ['reversible', 'insist'])
 
-/** A new version for a single sequencer, state by state. */
+/** The restart of a single sequencer, most often with a new version, state by state. */
 const states = table('upgrade', {
   check: checks('alone', 'inspecting the sequencer; nothing is changed', tries('check', '#install')),
   install: prepares('installing the new version beside the old one', tries('installVersion', '#trial')),
   trial: prepares('trying both versions on a copy of the store', tries('tryVersion', '#gate.restart')),
   gate: onlyGate('restart', 'collectEvidence', {
     standing: 'alone',
-    says: 'ready to restart {source} with the new version',
-    title: 'Ready to upgrade',
-    typing:
-      'Type the chain id to restart the sequencer with the new version, or press Enter to decide later.',
+    says: 'ready to restart {source}',
+    title: 'Ready to restart the sequencer',
+    typing: 'Type the chain id to restart the sequencer, or press Enter to decide later.',
     givesUp: 'the chain pauses while its sequencer restarts',
     opens: '#version',
     irreversible: 'the chain pauses while its sequencer restarts',
@@ -66,7 +65,7 @@ const states = table('upgrade', {
   version: {
     initial: 'switch',
     states: {
-      switch: switches('restarting {source} with the new version', tries('switchVersion', '#version.block'), {
+      switch: switches('restarting {source}', tries('switchVersion', '#version.block'), {
         on: { ...callable, ...asksAgain('restart') },
       }),
       block: switches(
@@ -80,10 +79,10 @@ const states = table('upgrade', {
     runs('endUpgrade', [toIf('runsNew', '#done'), toIf('runsOld', '#putBack'), to('#aborted')], orStays()),
   ),
   done: ends('finished', 'alone', 'reversible', {
-    says: 'the sequencer makes blocks with the new version',
+    says: 'the sequencer has restarted, and makes blocks',
     name: 'restarted',
     went: 'well',
-    tells: 'The sequencer of {chain} makes blocks with the new version.',
+    tells: 'The sequencer of {chain} has restarted as you asked, and makes blocks.',
   }),
   putBack: ends('returned', 'alone', 'reversible', {
     says: 'the new version made no block, and the old one runs again',

@@ -61,7 +61,7 @@ function stopped({ fence, stopSource }: Partial<MigrationFacts>): EvidenceRow[] 
     ...rows,
     ['last block', String(stopSource.height)],
     ['stop requested', new Date(stopSource.stopAtMs).toISOString()],
-    ['clean exit seen', new Date(stopSource.exitAtMs).toISOString()],
+    ['process gone', new Date(stopSource.exitAtMs).toISOString()],
   ]
 }
 

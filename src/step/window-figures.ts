@@ -52,3 +52,13 @@ export interface Downtime {
   readonly lastBlockTimeMs: number
   readonly firstBlockTimeMs: number
 }
+
+/** How a build has stopped as the sequencer of a throwaway chain, with blocks that DA had not taken; or why that is unknown. */
+export type StopTrial =
+  | {
+      readonly stopMs: number
+      /** The opening of its store afterwards. The window needs that only for a node that does not close its store. */
+      readonly openMs: number
+      readonly closesItself: boolean
+    }
+  | { readonly untried: string }

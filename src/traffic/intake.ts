@@ -36,6 +36,8 @@ export interface Stopping {
   readonly insists?: boolean
   /** An earlier step has tried to pause the producer's submissions to DA. */
   readonly daPause?: DaPause | undefined
+  /** For the single sequencer, whose store is to keep finality. */
+  readonly renewMarks?: () => Promise<boolean>
   /** What must be true at the very moment of the stop. evha waits for it last, and stops after the time in any case. */
   readonly lastly?: LastWait
 }
@@ -119,11 +121,12 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
 /** Pauses the producer's submissions to DA. Returns what is still to wait for at the moment of the stop. */
 async function pauseDaBeforeStop(
   context: NodesContext,
-  { who, lastly, daPause }: Stopping,
+  { who, lastly, daPause, renewMarks = () => Promise.resolve(true) }: Stopping,
 ): Promise<LastWait | undefined> {
   const producer = who === single ? context.source : await leaderAmong(context, who)
   if (producer === undefined) return lastly
-  const { atMs, lastly: rest } = await pauseSubmissions(context, producer, who !== single, daPause)
+  const heirs = who === single ? { renewMarks } : 'followers'
+  const { atMs, lastly: rest } = await pauseSubmissions(context, producer, heirs, daPause)
   if (lastly === undefined) return rest
   if (atMs !== null) {
     // Nothing is submitted any more, so what is true now stays true, and no user waits for it.

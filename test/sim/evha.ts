@@ -357,6 +357,7 @@ export class Evha implements Watcher {
           tip: () => asked(() => ({ network: '', timeMs: null })),
           account: () => asked(() => 'celestia1sim'),
           balance: () => asked(() => 1e12),
+          blobs: () => asked(() => []),
           headerBlobs: (height) => asked(() => sim.chain.blobsAt(height)),
         }
       },

@@ -1,3 +1,4 @@
+import { beginMarks } from '../../src/chain/da/marks.ts'
 import { inspectUpkeep } from '../../src/check/inspect/settings.ts'
 import { measureSync } from '../../src/check/preflight/as-member/pace.ts'
 import { inspectSurroundings } from '../../src/check/preflight/as-member/surroundings.ts'
@@ -79,6 +80,8 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     ].map((command): [string, Model] => [textOf(command), () => ok()]),
     // No simulated host can filter the way to DA, so evha times its stop.
     [textOf(pauseDa(spec)), () => ({ code: 1, out: '' })],
+    // A simulated store has no memtable, so evha leaves it no marks, and waits for the node's own stop.
+    [textOf(beginMarks(spec)), () => ok()],
     // A simulated node may write every file.
     [textOf(findForeignFiles(spec, '')), () => ok()],
     // No simulated host has a volume.

@@ -2,6 +2,7 @@ import { proposerAddressOf } from '../../src/evnode/signer.ts'
 import { heightOf } from './chain.ts'
 import { junk } from './node.ts'
 import type { Waits } from './shell/soon.ts'
+import { isThrowawayHome } from './throwaway-node.ts'
 import type { Call } from './tools/call.ts'
 
 /** The node's binary, run by hand: `version`, `init`, and the rollback that only reports a height. */
@@ -26,7 +27,7 @@ export function* nodeProgram({ host, io }: Call, args: readonly string[]): Waits
       newChain(args[args.indexOf('--chain_id') + 1] ?? '')
       return 0
     case 'rollback':
-      return rollback()
+      return isThrowawayHome(home) ? askThrowaway() : rollback()
     default:
       throw new Error(`nobody has modelled the node's ${args.join(' ')}`)
   }
@@ -48,6 +49,18 @@ export function* nodeProgram({ host, io }: Call, args: readonly string[]): Waits
     )
   }
 
+  function askThrowaway(): number {
+    if (args.at(-1) === '1') return 0
+    return refuse(Number(host.files.read(`${home}/data/testapp/height`)))
+  }
+
+  function refuse(height: number): number {
+    io.err.write(
+      `failed to rollback ev-node state: current height ${height} is already less than or equal to rollback height 18446744073709551615\n`,
+    )
+    return 1
+  }
+
   function rollback(): number {
     if (args[args.indexOf('--height') + 1] !== '18446744073709551615')
       throw new Error('a rollback that would delete blocks')
@@ -67,11 +80,7 @@ export function* nodeProgram({ host, io }: Call, args: readonly string[]): Waits
       io.err.write('failed to open the database: it is corrupt\n')
       return 1
     }
-    const height = heightOf(host.sim.chain.store(Number(content.split(' ')[1])))
-    io.err.write(
-      `failed to rollback ev-node state: current height ${height} is already less than or equal to rollback height 18446744073709551615\n`,
-    )
-    return 1
+    return refuse(heightOf(host.sim.chain.store(Number(content.split(' ')[1]))))
   }
 }
 

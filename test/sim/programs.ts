@@ -1,3 +1,4 @@
+import { homeOfStart } from '../../src/evnode/unit/unit.ts'
 import { guardFiles } from '../../src/host/guard/member-guard.ts'
 import { HostGround } from './ground.ts'
 import { Watch } from './guard/watch.ts'
@@ -5,6 +6,7 @@ import type { SimHost } from './host.ts'
 import { SimNode } from './node.ts'
 import { Text } from './shell/ground.ts'
 import { Shell } from './shell/run.ts'
+import { isThrowawayHome, ThrowawayNode } from './throwaway-node.ts'
 
 /** A supervised process. */
 export interface Running {
@@ -28,6 +30,8 @@ export interface Spawn {
 export function spawn(host: SimHost, { argv, invocation, isolated, exited }: Spawn): Running {
   const [program = '', ...args] = argv
   const name = program.split('/').at(-1)
+  if (args.includes('start') && isThrowawayHome(homeOfStart(argv, '/') ?? ''))
+    return new ThrowawayNode(host, { argv, invocation, isolated, exited })
   if (name?.startsWith('testapp') && args.includes('start'))
     return new SimNode(host, argv, invocation, isolated, exited)
   if (name === 'flock' && args[0] === '-n' && args[2] === 'sleep')

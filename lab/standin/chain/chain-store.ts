@@ -1,9 +1,10 @@
 import { blockHash } from '../../../src/evnode/block.ts'
 import { isObject } from '../../../src/evnode/json.ts'
+import { type BlockPart, blockParts, encodeMarks, marksKeyOf } from '../../../src/evnode/store/da-marks.ts'
 import type { Change } from '../store/batch.ts'
 import { Database } from '../store/database.ts'
 import { BatchQueue } from './batch-queue.ts'
-import { DaMarks, type SavedMarks } from './da-marks.ts'
+import { DaMarks } from './da-marks.ts'
 import { dataHashOfBlock, type Parent, type SignedBlock } from './signed-block.ts'
 
 /** The state after the newest block. */
@@ -34,8 +35,8 @@ export class ChainStore {
   constructor(dir: string) {
     this.#database = new Database(dir)
     this.#head = this.#readHead()
-    const saved = this.#database.get(marksKey)?.toString()
-    this.daMarks = new DaMarks(saved === undefined ? undefined : (JSON.parse(saved) as SavedMarks))
+    const saved = (part: BlockPart) => marksIn(this.#savedMarks(part))
+    this.daMarks = new DaMarks({ header: saved('header'), data: saved('data') })
   }
 
   /** Height 0 and empty hashes before the first block. */
@@ -130,10 +131,16 @@ export class ChainStore {
   }
 
   saveMarks(): void {
-    const marks = JSON.stringify(this.daMarks.saved)
-    // A store that was only opened gets no new table.
-    if (marks !== (this.#database.get(marksKey)?.toString() ?? JSON.stringify(new DaMarks().saved)))
-      this.#database.write([{ key: marksKey, value: Buffer.from(marks) }])
+    for (const part of blockParts) {
+      const value = encodeMarks(this.daMarks.saved[part])
+      // A store that was only opened gets no new table.
+      if (!value.equals(this.#savedMarks(part)))
+        this.#database.write([{ key: `m/${marksKeyOf(part)}`, value }])
+    }
+  }
+
+  #savedMarks(part: BlockPart): Buffer {
+    return this.#database.get(`m/${marksKeyOf(part)}`) ?? Buffer.alloc(0)
   }
 
   close(): void {
@@ -154,8 +161,13 @@ export class ChainStore {
   }
 }
 
-const marksKey = 'da-marks'
 const pendingKey = 'm/pending_header'
+
+const marksIn = (bytes: Buffer) =>
+  Array.from(
+    { length: bytes.length / 16 },
+    (_, k) => [Number(bytes.readBigUInt64LE(16 * k)), Number(bytes.readBigUInt64LE(16 * k + 8))] as const,
+  )
 
 function blockKey(height: number): string {
   return `b/${height}`

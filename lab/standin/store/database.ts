@@ -3,9 +3,11 @@ import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } f
 import { join } from 'node:path'
 import { syncDirectory, writeAtomically } from '../../../src/base/atomic-write.ts'
 import { objectOr } from '../../../src/evnode/json.ts'
+import { marksLogName } from '../../../src/evnode/store/da-marks.ts'
 import { queuePrefix } from '../../../src/evnode/store/queue.ts'
 import { NodeFailure } from '../failure.ts'
 import type { Change, ValueLocation } from './batch.ts'
+import { changesInLeftLog } from './left-log.ts'
 import { Memtable } from './memtable.ts'
 import { createSparse, shrinkToHead } from './sparse-file.ts'
 import { type StoreLock, takeStoreLock } from './store-lock.ts'
@@ -47,6 +49,9 @@ export class Database {
     this.#memNumber = Number.parseInt(left.at(-1) ?? '0', 10) + 1
     this.#memtable = Memtable.create(this.#memPath())
     this.#writeManifest()
+    const changes = changesInLeftLog(join(dir, marksLogName))
+    if (changes.length > 0) this.write(changes)
+    rmSync(join(dir, marksLogName), { force: true })
   }
 
   get(key: string): Buffer | undefined {
@@ -138,7 +143,7 @@ export class Database {
 
   #memFiles(): string[] {
     return readdirSync(this.#dir)
-      .filter((name) => name.endsWith('.mem'))
+      .filter((name) => name.endsWith('.mem') && name !== marksLogName)
       .sort()
   }
 

@@ -1,11 +1,14 @@
 import { closeSync, fstatSync, openSync, rmSync, writeSync } from 'node:fs'
+import { logOfChanges } from '../../../src/evnode/store/memtable-log.ts'
 import { batchBytes, type Change, encodeBatch, placesIn, type ValueLocation } from './batch.ts'
-import { createSparse, fileHeadBytes } from './sparse-file.ts'
+import { createSparse } from './sparse-file.ts'
 import { readAt } from './table.ts'
 
 /** Apparent bytes of a running database's `.mem` file (node.md: Database files). */
 const memBytes = 134_217_728
 const readAheadBytes = 1024 * 1024
+/** evha reads the first entry of a log, so that one has the real database's format. */
+const beginning = logOfChanges(new Map([['/0/t', Buffer.alloc(0)]]), 1n)
 
 /** The newest changes: a write-ahead log in a preallocated file, written at once, so that SIGKILL loses nothing. */
 export class Memtable {
@@ -13,7 +16,7 @@ export class Memtable {
   readonly fd: number
   /** The place of each key's newest value; undefined for a removed key. */
   readonly places = new Map<string, ValueLocation | undefined>()
-  #end: number = fileHeadBytes
+  #end: number = beginning.length
 
   private constructor(path: string, fd: number) {
     this.path = path
@@ -21,7 +24,9 @@ export class Memtable {
   }
 
   static create(path: string): Memtable {
-    return new Memtable(path, createSparse(path, memBytes))
+    const fd = createSparse(path, memBytes)
+    writeSync(fd, beginning, 0, beginning.length, 0)
+    return new Memtable(path, fd)
   }
 
   /** Opens the log of an earlier process up to its last whole batch. */

@@ -27,6 +27,9 @@ export interface DaPause {
   readonly atMs: number | null
 }
 
+/** Who learns what a producer has submitted: its followers read DA, and a single sequencer's store gets marks from evha. */
+export type Heirs = 'followers' | { readonly renewMarks: () => Promise<boolean> }
+
 type Pace = Pick<NodeConfig, 'daBatchMs' | 'daBlockTimeMs' | 'blockTimeMs' | 'lazyMode'>
 
 /** The host ends a pause after 60 s (guard-pause-da.sh). The node must have got its signal by then. */
@@ -126,11 +129,10 @@ const withoutRest = (context: CommonContext, producer: Host, timeoutMs: number) 
 export async function pauseSubmissions(
   context: NodesContext,
   producer: Host,
-  hasFollowers: boolean,
+  heirs: Heirs,
   earlier?: DaPause,
 ): Promise<DaPause & { readonly lastly: LastWait }> {
-  if (!context.dryRun)
-    return pauseAtRest(context, producer, await paceOf(context, producer), hasFollowers, earlier)
+  if (!context.dryRun) return pauseAtRest(context, producer, await paceOf(context, producer), heirs, earlier)
   if (earlier === undefined) await runCommand(context, producer, pauseDa(producer.spec))
   return { atMs: context.now(), lastly: { timeoutMs: 0, look: () => Promise.resolve(true) } }
 }
@@ -176,9 +178,12 @@ export async function pauseAtRest(
   context: NodesContext,
   producer: Host,
   config: Pace,
-  hasFollowers: boolean,
+  heirs: Heirs,
   earlier?: DaPause,
 ): Promise<DaPause & { readonly lastly: LastWait }> {
+  const hasFollowers = heirs === 'followers'
+  /** True when the store would keep all that is submitted now. */
+  const renew = async () => hasFollowers || (await orNull(context, heirs.renewMarks)) === true
   const submissions = new Submissions(context, producer, config)
   const timeoutMs = restWithinDaBlocks * config.daBlockTimeMs
   const missed = () => withoutRest(context, producer, timeoutMs)
@@ -194,13 +199,22 @@ export async function pauseAtRest(
         (await submissions.rests()) ||
         null,
     )
+    // The pause also refuses evha's own questions to DA, if evha logs in as the node's user.
+    await renew()
     const atMs = context.now()
     const paused = await orNull(context, () => runCommand(context, producer, pauseDa(producer.spec)))
     if (paused?.exitCode !== 0) return { atMs: null }
     pausedHosts.set(producer.remote, atMs + pauseLastsMs)
     submittedAtPause = await submitted()
     if (rest === null) missed()
-    if (!hasFollowers) return { atMs }
+    if (!hasFollowers) {
+      await until(
+        context,
+        { timeoutMs: config.daBlockTimeMs, everyMs: 500 },
+        async () => (await renew()) || null,
+      )
+      return { atMs }
+    }
     await context.sleep(config.daBlockTimeMs + readsMs)
     await awaitReaders(context, producer, atMs + readsMaxMs)
     return { atMs }
@@ -213,11 +227,14 @@ export async function pauseAtRest(
     pausedHosts.set(producer.remote, 0)
     return false
   }
-  const look = async () =>
-    (await holds()) ||
-    !(await submissions.isAtRisk()) ||
-    ((!hasFollowers || submissions.isKnownToFollowers) && (await submissions.rests())) ||
-    null
+  async function look(): Promise<true | null> {
+    if (await holds()) return true
+    const isRest = async () =>
+      (!hasFollowers || submissions.isKnownToFollowers) && (await submissions.rests())
+    const isMoment = !(await submissions.isAtRisk()) || (await isRest())
+    await renew()
+    return isMoment || null
+  }
   return { atMs, lastly: { timeoutMs, look, missed } }
 }
 

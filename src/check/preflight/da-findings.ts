@@ -3,6 +3,7 @@ import { forcedFindings } from '../../chain/da/forced.ts'
 import { type DaPlace, daPlaceOf } from '../../chain/da/places.ts'
 import { inheritedRoute } from '../../chain/da/polling.ts'
 import { falseHeightsInWords, inspectStalls } from '../../chain/da/stalls.ts'
+import { markedBlocksMax } from '../../chain/da/submitted-blocks.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { Build } from '../../evnode/version.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
@@ -61,8 +62,8 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
         'da-inclusion-stuck',
         name,
         `finality is stuck: its DA-included height stays at ${stuck.height}`,
-        'after a crash, a single sequencer makes no further block final; after the migration the members catch up, if DA still has those blocks',
-        'if DA has pruned them, name an archival DA node in the runbook: node.da.address',
+        'a single sequencer that has crashed has forgotten where its last blocks are on DA, and makes no further block final',
+        `evha restart RUNBOOK; it finds up to ${markedBlocksMax} blocks on DA, and tells the store. If DA has pruned them, give the sequencer an archival DA node first`,
         seen,
       ),
     )

@@ -155,12 +155,14 @@ async function withRepair(runbook: string, options: DriveOptions, end: RunEnd): 
 /** A source that cannot be read gets the restart, whose first step names the cause. */
 async function procedureFor(
   path: string,
-  { binary, image, client, together }: AskedRestart,
+  asked: AskedRestart,
   ask: PassphraseOf | undefined,
 ): Promise<Procedure> {
   const runbook = loadRunbook(path)
+  const { binary, image, client, together } = asked
   const ofCluster = together ? halt : restart
-  const mayBeSingle = client !== undefined || (!together && (binary ?? image) !== undefined)
+  const isPlain = Object.keys(asked).length === 0
+  const mayBeSingle = isPlain || client !== undefined || (!together && (binary ?? image) !== undefined)
   if (!mayBeSingle || runbook.newChain !== null) return ofCluster
   return (await withoutRun(runbook, { ask }, (context) => unlessUnread(() => isSingle(context))))
     ? upgrade

@@ -26,7 +26,6 @@ export interface SigningInput {
 /** The node has the host's network, so it must find no DA, no peer and no client there, and take no port. */
 const apart = [
   '--evnode.node.aggregator=true',
-  '--evnode.node.block_time=500ms',
   '--evnode.da.address=http://127.0.0.1:1',
   '--evnode.p2p.listen_address=/ip4/127.0.0.1/tcp/0',
   '--evnode.rpc.address=127.0.0.1:0',
@@ -35,19 +34,45 @@ const apart = [
 const keptFlags = ['evm.jwt-secret-file', 'evm.genesis-hash', 'evm.fee-recipient']
 const ofTheMember = /^(Exec\w+|Type|NotifyAccess|Standard(Input|Output|Error)\w*)$/
 
+/** The words that start a throwaway chain, with the script `engine` in place of the unit's execution client. */
+export function throwawayStart(
+  unit: Unit,
+  {
+    binary,
+    home,
+    engine,
+    blockMs,
+  }: { binary: string; home: string; engine: string | undefined; blockMs: number },
+): string[] {
+  const ofClient = nodeCommand(unit)
+    .flags.filter((flag) => keptFlags.includes(flag.name))
+    .map((flag) => `--${flag.name}=${flag.value}`)
+  const node = [
+    binary,
+    'start',
+    '--home',
+    home,
+    ...apart,
+    `--evnode.node.block_time=${blockMs}ms`,
+    ...ofClient,
+  ]
+  return engine === undefined ? node : ['sh', engine, ...node]
+}
+
 /**
  * A unit with a member's user and environment, and so with its credentials. The node's `init` asks the KMS for the key
  * and makes a genesis for it; then the node signs blocks of that chain (node.md: KMS).
  */
 export function signingUnit(unit: Unit, { name, home, kms, executes, engine }: SigningInput): string {
-  const { binary, flags } = nodeCommand(unit)
+  const { binary } = nodeCommand(unit)
   const init = initArgv({ binary, home, chain: trialChain, signsByKms: kms })
-  const start = [...(executes === 'evm' ? ['sh', engine] : []), binary, 'start', '--home', home, ...apart]
-  const ofClient = flags
-    .filter((flag) => keptFlags.includes(flag.name))
-    .map((flag) => `--${flag.name}=${flag.value}`)
+  const start = [
+    ...throwawayStart(unit, { binary, home, engine: executes === 'evm' ? engine : undefined, blockMs: 500 }),
+    // At its stop a single sequencer would try its closed DA for 10 s (node.md: Stop).
+    '--evnode.da.max_submit_attempts=1',
+  ]
   // One process, so that the reason of either failure is in the log of the running unit.
-  const both = ['/bin/sh', '-c', `${quoteAll(init)} && exec "$@"`, 'evha', ...start, ...ofClient]
+  const both = ['/bin/sh', '-c', `${quoteAll(init)} && exec "$@"`, 'evha', ...start]
   const command = executes === null ? init : both
   return trialUnitText(unit, { name, besideLive: true }, (key) => !ofTheMember.test(key), [
     // For a launcher, which gives the member's credentials to no other container.

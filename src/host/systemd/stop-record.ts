@@ -1,24 +1,41 @@
 import { type Command, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { lockDir } from '../files/tree.ts'
 import { unitProperties } from './systemd.ts'
 
 const fileOf = (spec: NodeSpec, run: string, attempt: number) =>
   `${spec.paths.evha}/runs/${run}/stop.${attempt}`
 
+/** How to stop a single sequencer. */
+export interface Stop {
+  /** Shell text that has systemd begin the stop, or refuses. */
+  readonly asks: string
+  /** The file with its DA marks. Without that file the node gets all the time that systemd gives it. */
+  readonly marks: string
+  /** Opens and closes the store, and names its last block. */
+  readonly question: readonly string[]
+  /** Also a store that the node has closed is asked. */
+  readonly asksAlways: boolean
+}
+
 /**
  * argv that stops the unit and records on its host when the stop was requested, when the process was gone (epoch ns by
- * the host's clock), and the stopped store's answer to `question`, if there is one. Repeated after a crash it keeps the
- * first record. It needs no sync: after a power cut it records again. `asks` is shell text that has systemd begin the
- * stop, or refuses.
+ * the host's clock), and the stopped store's answer, if it was asked. Repeated after a crash it keeps the first record.
+ * It needs no sync: after a power cut it records again.
  */
 export function stopAndRecordArgv(
   spec: NodeSpec,
   run: string,
   attempt: number,
-  asks: string,
-  question: readonly string[] = [],
+  { asks, marks, question, asksAlways }: Stop,
 ): Command['argv'] {
-  return sh('stop-and-record.sh', { file: fileOf(spec, run, attempt), unit: spec.unit, asks }, ...question)
+  const file = fileOf(spec, run, attempt)
+  const always = asksAlways ? 'yes' : ''
+  return sh(
+    'stop-and-record.sh',
+    { file, unit: spec.unit, asks, marks, store: lockDir(spec), always },
+    ...question,
+  )
 }
 
 /** Lines of the log to read after a stop: enough for the shutdown and the last block before it. */

@@ -124,7 +124,7 @@ async function strikeAtRest(context: StepContext<DrillFacts>) {
   const { by } = askedOf(context)
   // A drill is planned, so it must not stop the finality of other people's full nodes.
   const pause =
-    (await leaderAmong(context, [host])) === host ? await pauseSubmissions(context, host, true) : null
+    (await leaderAmong(context, [host])) === host ? await pauseSubmissions(context, host, 'followers') : null
   await countAnew(context)
   if (pause !== null) await awaitMoment(context, pause.lastly)
   const struckAtMs = context.now()

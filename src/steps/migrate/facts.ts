@@ -19,7 +19,7 @@ import type {
   WarmedUp,
 } from '../../step/facts.ts'
 import type { Step, StepContext, StepsOf } from '../../step/step.ts'
-import type { Downtime, Opening, PredictedPart, Replay } from '../../step/window-figures.ts'
+import type { Downtime, Opening, PredictedPart, Replay, StopTrial } from '../../step/window-figures.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 export type MigrationContext = StepContext<MigrationFacts>
@@ -59,8 +59,9 @@ export interface MigrationFacts {
       readonly pass: LastPass
       /** Absent where the store has few tables. */
       readonly opening?: Opening
+      /** Absent in older journals. */
+      readonly stopTrial?: { readonly binarySha256: string; readonly seen: StopTrial }
       readonly warmedUp?: WarmedUp
-
       /** The height of DA; null when it did not answer, absent in older journals. */
       readonly daHeight?: number | null
       /** What one question to the slowest DA node takes a host; absent in older journals. */

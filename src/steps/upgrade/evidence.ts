@@ -2,6 +2,7 @@ import { duration } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
 import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
+import { untriedStopRows } from '../../cluster/member/trial/stop.ts'
 import { imageRow } from '../../cluster/member/version/choose-images.ts'
 import { clientChangeInWords, specForecast } from '../../cluster/member/version/install-clients.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
@@ -52,10 +53,16 @@ export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
     if (measured === undefined) return notYet('the starts were not tried yet')
     const { client } = askedOf(context)
     const { binarySha256 } = fact(context, 'check')
+    const { stop } = fact(context, 'tryVersion')
     const gate: GateEvidence = {
       digest: boundDigest({ runbook: context.runbook.digest, asked: context.asked, binarySha256 }),
       evidence: [
         ...(await nodeRows(context)),
+        ...untriedStopRows(stop),
+        [
+          'finality',
+          'evha finds the submitted blocks on DA, and tells the store; that also heals finality that is stuck',
+        ],
         ...(await clientRows(context)),
         [
           'the chain',

@@ -4,6 +4,7 @@ import type { AskedClient, NewClients } from '../../cluster/member/version/insta
 import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
 import type { GateEvidence, Head, KeptEdits, SeenChain } from '../../step/facts.ts'
 import type { Host, StepContext } from '../../step/step.ts'
+import type { StopTrial } from '../../step/window-figures.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** The results of an upgrade's steps. Plain JSON without secrets, because it goes into the journal. */
@@ -23,7 +24,8 @@ export interface UpgradeFacts {
     readonly images?: ChosenImages
     readonly image: { readonly pinned: string; readonly program: string } | null
   }
-  tryVersion: { readonly height: number; readonly openMs: number }
+  /** `stop`: of the version that runs; absent in older journals. */
+  tryVersion: { readonly height: number; readonly openMs: number; readonly stop?: StopTrial }
   collectEvidence: GateEvidence
   switchVersion: object
   awaitBlock: object

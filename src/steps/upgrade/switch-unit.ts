@@ -3,6 +3,7 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { shellProgram } from '../../base/shell-files.ts'
+import { marksPath } from '../../chain/da/marks.ts'
 import { type NewFile, swapFiles } from '../../cluster/member/version/swap.ts'
 import { afterStop, clientBootSeconds, rewindClient } from '../../evm/fit-client.ts'
 import { restartClientWords } from '../../evm/upgrade/restart-client.ts'
@@ -10,6 +11,7 @@ import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
+import { lockDir } from '../../host/files/tree.ts'
 import { type Restoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import { fact } from '../../step/step.ts'
@@ -31,8 +33,11 @@ export interface SwitchState {
 const startMaxMs = 60_000
 
 /** The usual downtime: the stop, the start and the first block. */
-export const switchTakesMs = (context: UpgradeContext): number =>
-  2_000 + 2 * fact(context, 'check').blockTimeMs + (context.facts.tryVersion?.openMs ?? 0)
+export function switchTakesMs(context: UpgradeContext): number {
+  const { openMs = 0, stop } = context.facts.tryVersion ?? {}
+  const stopMs = stop === undefined || 'untried' in stop ? 350 : stop.stopMs
+  return stopMs + 1_650 + 2 * fact(context, 'check').blockTimeMs + openMs
+}
 
 export function blockWithinMs(context: UpgradeContext): number {
   const { blockTimeMs, lazyIntervalMs = 0 } = fact(context, 'check')
@@ -85,13 +90,15 @@ function switchProgram(context: UpgradeContext): string {
     spec.rpc.host,
     spec.rpc.port,
     blockWithinMs(context) / 1_000,
+    marksPath(spec),
+    lockDir(spec),
   ]
   return [
     `set -- ${quoteAll(programArguments.map(String))}`,
     installFunction('new'),
     installFunction('old'),
     `restore_files() {\n${restoreCommandLine({})}\n}`,
-    `restart_client() {\n${client === null ? ':' : quoteAll(restartClientWords(client))}\n}`,
+    `restart_client() {\n${client === null ? ':' : `stop_node\n${quoteAll(restartClientWords(client))}`}\n}`,
     `fit_client() {\n${fitClient === undefined ? ':' : `stop_node\n${quoteAll(fitClient.argv)}`}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')
@@ -127,7 +134,7 @@ export async function installSwitch(context: UpgradeContext): Promise<void> {
 export function beginSwitch(context: UpgradeContext, height: number): Command {
   const { unit, state } = switchPaths(context)
   return changes(
-    `restart ${context.source.spec.unit} with the new version`,
+    `restart ${context.source.spec.unit}`,
     script(
       '. atomic-write.sh\n[ -e "$2" ] || write_atomic "$2" "switching $3 0"\nsync "${2%/*}"\nsystemctl start "$1"',
       unit,
@@ -171,11 +178,12 @@ export function removeSwitch(context: UpgradeContext): Command {
     script(
       `. unit-control.sh
 if [ -e "$2" ]; then end_unit "$1"; systemctl disable "$1"; fi
-rm -f -- "$2" "$3"
+rm -f -- "$2" "$3" "$4"
 systemctl daemon-reload`,
       unit,
       unitFile,
       program,
+      marksPath(context.source.spec),
     ),
   )
 }

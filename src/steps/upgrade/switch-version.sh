@@ -6,9 +6,10 @@
 # and two for an execution client. If that changes, restart_client stops the node, and fails unless the client answers again.
 # fit_client stops the node, and takes a block out of the client that the store lacks.
 # shellcheck disable=SC2034,SC2154 # guard-node.sh reads the address and sets $stored.
-state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5
+state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5 marks=$6 store=$7
 . atomic-write.sh
 . unit-control.sh
+. end-sequencer.sh
 . guard-node.sh
 read -r stage before after tried < "$state" || exit 0
 # A full disk must not keep the old version from starting.
@@ -16,8 +17,19 @@ enter() {
   stage=$1
   write_atomic "$state" "$stage $before $after $tried" && sync "${state%/*}"
 }
-# shellcheck disable=SC2317 # fit_client calls it.
-stop_node() { timeout 15 systemctl stop "$unit" || kill_unit "$unit"; }
+# end_node stop|restart SECONDS, 0 for systemd's own limit. A node that has its DA marks is killed when it only waits for DA.
+end_node() {
+  local invocation job
+  invocation=$(invocation_of "$unit")
+  [ "$(about MainPID)" != 0 ] || [ "$stage" = returning ] || invocation=
+  [ -z "$invocation" ] || place_marks "$marks" "$store" || invocation=
+  timeout "$2" systemctl "$1" "$unit" &
+  job=$!
+  end_when_idle "$unit" "$invocation"
+  wait "$job"
+}
+# shellcheck disable=SC2317 # The functions for a client call it.
+stop_node() { end_node stop 15 || kill_unit "$unit"; }
 about() { systemctl show "$unit" "--property=$1" | cut -d = -f 2; }
 
 # The height that the node reports first may be the old version's, so only a rise counts.
@@ -47,7 +59,7 @@ makes_block() {
 }
 
 if [ "$stage" = switching ]; then
-  if install_new && restart_client && systemctl restart "$unit"; then enter trying; else enter returning; fi
+  if install_new && restart_client && end_node restart 0; then enter trying; else enter returning; fi
 fi
 if [ "$stage" = trying ]; then
   if makes_block; then enter new; else enter returning; fi
@@ -57,7 +69,7 @@ if [ "$stage" = returning ]; then
   # The node's start shows whether the old client works.
   restart_client
   fit_client
-  timeout 15 systemctl restart "$unit" || { kill_unit "$unit"; start_unit "$unit"; }
+  end_node restart 15 || { kill_unit "$unit"; start_unit "$unit"; }
   enter restored
 fi
 if [ "$stage" = restored ]; then

@@ -1,4 +1,5 @@
 import { duration } from '../../base/time-words.ts'
+import { prepareMarks, renewMarks } from '../../chain/da/marks.ts'
 import { heightOf } from '../../chain/head.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { refuseChanged } from '../../check/preflight/starts/changes.ts'
@@ -28,6 +29,8 @@ import {
 
 /** systemd's own limit for a stop. */
 const stopMaxMs = 90_000
+/** A restart also heals a sequencer whose finality has been stuck for long. The chain runs while evha reads DA. */
+const lostMarksMs = 600_000
 const switchMaxMs = (context: UpgradeContext) =>
   stopMaxMs + 2 * blockWithinMs(context) + (askedOf(context).client === undefined ? 0 : clientStartMaxMs)
 
@@ -35,7 +38,8 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
   name: 'switchVersion',
   plan: ({ runbook, source }) => [
     ...holdInWords(runbook),
-    `restart ${source.spec.name} with the new version`,
+    "read from DA where the sequencer's last blocks are, so that its store keeps finality",
+    `restart ${source.spec.name}, without a wait for DA`,
   ],
   // The run may have waited at its gate for days.
   precheck: async (context) => {
@@ -66,6 +70,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
       who: single,
       pace,
       until: 'empty',
+      renewMarks: () => renewMarks(context, source),
       withClients: askedOf(context).client !== undefined,
     } as const
     // A version that makes no block must accept no transaction. A lazy chain needs one to make its block soon.
@@ -73,6 +78,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     const { image, clients } = fact(context, 'installVersion')
     await holdImages(context, source, [image?.pinned, clients?.[source.spec.name]?.newImage?.image])
     await installSwitch(context)
+    await prepareMarks(context, source, lostMarksMs)
     const switchOver = async () => {
       const height = await heightOf(context, source)
       if (height === null)

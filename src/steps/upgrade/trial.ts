@@ -1,9 +1,10 @@
-// The trial never starts the node, and its home has no key: a second signature at one height would be a fork.
+// No node starts on the copy of the store, and its home has no key: a second signature at one height would be a fork.
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { whyNot } from '../../chain/offline-height.ts'
 import { pointless } from '../../cluster/found.ts'
-import { scratchOf } from '../../cluster/member/trial/trial.ts'
+import { type Build, tryStop } from '../../cluster/member/trial/stop.ts'
+import { endTrials, scratchOf } from '../../cluster/member/trial/trial.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import { newBinary } from '../../cluster/member/version/swap.ts'
 import { homeFiles } from '../../evnode/home.ts'
@@ -16,34 +17,43 @@ import { asServiceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { orNull, runCommand, runOk, stuck, whyIn } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
-import { hasNewNode, type UpgradeContext, type UpgradeFacts } from './facts.ts'
+import type { StopTrial } from '../../step/window-figures.ts'
+import { askedOf, hasNewNode, type UpgradeContext, type UpgradeFacts } from './facts.ts'
 
 const copyMaxMs = 6 * 3_600_000
 const openMaxMs = 600_000
 /** The sequencer writes to the same disk meanwhile. */
 const spareBytes = 512 * 2 ** 20
 
+const stopInWords = 'run the node as the sequencer of a throwaway chain, and stop it as the restart will'
 const nothingToTry = 'the node keeps its version, so its store needs no trial'
 
 export const tryVersion: Step<'tryVersion', UpgradeFacts> = {
   name: 'tryVersion',
   plan: (context) =>
     !hasNewNode(context)
-      ? [nothingToTry]
+      ? [stopInWords, nothingToTry]
       : [
+          stopInWords,
           "ask the new version whether it knows the unit's flags",
           'copy the store while the sequencer runs; the new version opens the copy, then the old one does',
         ],
   apply: async (context) => {
+    await removeTrial(context)
+    const stop = await tryStopOf(context, {
+      binary: context.source.spec.binary,
+      cure: 'the chain keeps running. Type `evha abort`, and use a newer evha',
+    })
     if (!hasNewNode(context)) {
       context.tell(nothingToTry)
-      return { height: fact(context, 'check').head.height, openMs: 0 }
+      return { height: fact(context, 'check').head.height, openMs: 0, stop }
     }
-    await removeTrial(context)
     try {
       await tryFlags(context)
       await copyStore(context)
-      return await tryStore(context)
+      const opened = await tryStore(context)
+      await tryNewStop(context, stop)
+      return { ...opened, stop }
     } finally {
       await orNull(context, () => removeTrial(context))
     }
@@ -52,15 +62,30 @@ export const tryVersion: Step<'tryVersion', UpgradeFacts> = {
     Promise.resolve(
       measured?.height === undefined
         ? notYet('evha did not see the end of the trial')
-        : done({ height: measured.height, openMs: measured.openMs ?? 0 }),
+        : done({ ...measured, height: measured.height, openMs: measured.openMs ?? 0 }),
     ),
 }
 
 export async function removeTrial(context: UpgradeContext): Promise<void> {
   const { source } = context
   await runOk(context, source, dropSnapshot(source.spec))
-  const argv = ['rm', '-rf', '--', scratchOf(source.spec)] as const
-  await runOk(context, source, changes('remove the copy of the store', argv, { timeoutMs: openMaxMs }))
+  await runOk(context, source, { ...endTrials(source.spec), timeoutMs: openMaxMs })
+}
+
+function tryStopOf(context: UpgradeContext, build: Build): Promise<StopTrial> {
+  const facts = { check: { ...fact(context, 'check'), passphraseFile: '' } }
+  return tryStop({ ...context, facts, besideLive: true }, context.source, build)
+}
+
+/** The new binary must do what the present one has done. A launcher runs only the member's image, so a new image is not tried. */
+async function tryNewStop(context: UpgradeContext, present: StopTrial): Promise<void> {
+  const { name } = context.source.spec
+  if (askedOf(context).binary === undefined || ('untried' in present && !context.dryRun)) return
+  const cure = again('a build that works, of a release that this evha knows')
+  const getsMarks = 'closesItself' in present && !present.closesItself
+  const seen = await tryStopOf(context, { binary: newBinary(context.source.spec).next, cure, getsMarks })
+  if ('untried' in seen && !context.dryRun)
+    throw pointless(`${name}: the new version fails where the present one works: ${seen.untried}`, cure)
 }
 
 /** The words that run the new version's program. */

@@ -19,6 +19,7 @@ const healthy: DaClient = {
   tip: () => ok({ network: '', timeMs: null }),
   account: () => ok('celestia1a'),
   balance: () => ok(1e12),
+  blobs: () => ok([]),
   headerBlobs: () => ok([]),
 }
 

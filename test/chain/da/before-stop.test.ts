@@ -67,7 +67,7 @@ function producer(
     context,
     told,
     tasks,
-    pause: (earlier?: DaPause) => pauseAtRest(context, host, config, true, earlier),
+    pause: (earlier?: DaPause) => pauseAtRest(context, host, config, 'followers', earlier),
     pausedAtMs: () => pausedAtMs,
     isPaused: () => isPaused(context, host),
     /** No header is under way now or in the next second. */

@@ -95,7 +95,7 @@ test.each<[string, string, Partial<typeof usual>]>([
 ])('the sequencer gets the store of %s when %s', async (best, _, changes) => {
   const { context, leader, sealsMs } = cluster(changes)
   const { lastly, readDa } = await finalityAtStop(context, leader, pace)
-  await pauseAtRest(context, leader, pace, true)
+  await pauseAtRest(context, leader, pace, 'followers')
   if (lastly !== undefined) await awaitMoment(context, lastly)
   await context.sleep(sealsMs)
   expect(bestOf(context, (await readDa()) ?? null)).toBe(best)
@@ -143,7 +143,7 @@ function busyCluster(lateMs = 12_000) {
 test('a rollback beside a follower that is never level waits four DA blocks at most, and keeps finality', async () => {
   const { context, leader } = busyCluster()
   const { lastly = expect.fail('no wait'), readDa } = await finalityAtStop(context, leader, pace)
-  await pauseAtRest(context, leader, pace, true)
+  await pauseAtRest(context, leader, pace, 'followers')
   await awaitMoment(context, lastly)
   expect(context.now()).toBeLessThan(4 * pace.daBlockTimeMs + 1_000)
   expect(await readDa()).toEqual(['node-1', 'node-2'])

@@ -2,6 +2,7 @@
 import { expect } from 'vitest'
 import type { Report } from '../../../src/run/api.ts'
 import { startPastUnit } from '../faults.ts'
+import { waitsForDa } from '../throwaway-node.ts'
 import { type Day, toFinishGate, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
 import { after, atStart, before, byTheTest, fail, type Parts } from './parts.ts'
@@ -43,13 +44,25 @@ day('the sequencer does not stop: the budget ends, it is killed, and it produces
   expect(today.sim.timeline.now - frozenAtMs).toBeLessThan(12_000 + 10_000)
 })
 
-day('the sequencer stops uncleanly: its store is not copied, and it continues alone', async (today) => {
-  await returns(
-    today,
-    { stopSource: before(() => today.node('node-1').kill()) },
-    /halted|exit|after the stop/,
+day(
+  'the sequencer is killed before its stop: its store names the last block, and the cluster continues',
+  async (today) => {
+    const report = await today.run(4, migrate, { stopSource: before(() => today.node('node-1').kill()) })
+    expect(report).toMatchObject({ outcome: 'migrated', attempt: 1, hashContinuity: true, forks: [] })
+    expect(report.firstClusterHeight).toBe((report.lastOldHeight ?? 0) + 1)
+  },
+)
+
+day('a build that neither closes its store nor takes marks is refused before the gate', async (today) => {
+  for (const { files, spec } of today.sim.hosts)
+    files.write(spec.binary, `${files.read(spec.binary)}${waitsForDa}\n`)
+  const live = today.node('node-1')
+  const { failure } = await today.run(3, migrate)
+  expect(failure?.message).toMatch(
+    /finality would stop; its last lines: .*"Error: shutdown timeout exceeded"/,
   )
-  await today.resumedToTheEnd()
+  expect(today.node('node-1')).toBe(live)
+  expect(live.writes).toBe(true)
 })
 
 day(

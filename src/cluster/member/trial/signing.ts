@@ -74,7 +74,7 @@ export async function trySigning(
   return executes !== null
 }
 
-async function howItExecutes(context: TrialContext, host: Host, unit: Unit) {
+export async function howItExecutes(context: TrialContext, host: Host, unit: Unit) {
   if (!nodeCommand(unit).flags.some(({ name }) => name.startsWith('evm.')))
     return hasOwnExecutor(host.spec) ? 'own' : null
   const hasPerl = await succeeds(

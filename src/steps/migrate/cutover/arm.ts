@@ -1,4 +1,5 @@
 import { pauseSubmissions } from '../../../chain/da/before-stop.ts'
+import { prepareMarks, renewMarks } from '../../../chain/da/marks.ts'
 import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
 import { armDeadMan, extendDeadline, fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
 import {
@@ -46,7 +47,9 @@ export const arm: MigrationStep<'arm'> = {
 
 async function pauseDaSubmissions(context: MigrationContext) {
   const beganMs = context.now()
-  const { atMs } = await pauseSubmissions(context, context.source, false)
+  const { source } = context
+  await prepareMarks(context, source)
+  const { atMs } = await pauseSubmissions(context, source, { renewMarks: () => renewMarks(context, source) })
   return { atMs, waitedMs: context.now() - beganMs }
 }
 

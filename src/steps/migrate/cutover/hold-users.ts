@@ -1,4 +1,6 @@
+import { renewMarks } from '../../../chain/da/marks.ts'
 import { headOf, heightOf } from '../../../chain/head.ts'
+import type { Survey } from '../../../chain/queue.ts'
 import { holdsForNodes } from '../../../runbook/traffic.ts'
 import type { Head } from '../../../step/facts.ts'
 import { until } from '../../../step/run-command.ts'
@@ -8,18 +10,25 @@ import { single } from '../../../traffic/proxy-config.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** Holds users' requests, and returns the head right before the stop. With a route that block has the last accepted transaction. */
-export async function holdUsersAndNoteHead(context: MigrationContext): Promise<Head | null> {
-  await holdUsers(context)
+export async function holdUsersAndNoteHead(context: MigrationContext, survey: Survey): Promise<Head | null> {
+  await holdUsers(context, sealsQueue(context, survey))
   return holdsForNodes(context.runbook.traffic) ? headOf(context, context.source) : freshHead(context)
 }
 
-/** The first attempt waits only for the next block, which saves users a block time. `warmPeers` sees whether the queue is empty. */
-export const holdUsers = (context: MigrationContext) =>
+/**
+ * Whether the stop waits for an empty block. The first attempt waits only for the next block, which saves users a block time,
+ * and `warmPeers` sees whether the queue is empty. That needs a store that evha can read.
+ */
+const sealsQueue = ({ attempt }: MigrationContext, survey?: Survey): boolean =>
+  attempt > 1 || (survey !== undefined && 'unknown' in survey)
+
+export const holdUsers = (context: MigrationContext, seals = sealsQueue(context)) =>
   holdAndSeal(context, {
     who: single,
     pace: fact(context, 'check'),
-    until: context.attempt === 1 ? 'next' : 'empty',
+    until: seals ? 'empty' : 'next',
     daPause: context.facts.arm?.daPause,
+    renewMarks: () => renewMarks(context, context.source),
   })
 
 /** evha waits no longer than this for a block: the chain may make one only when it has transactions. */

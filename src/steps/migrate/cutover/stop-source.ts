@@ -1,6 +1,7 @@
 import { lastProduced } from '../../../chain/blocks.ts'
+import { marksPath } from '../../../chain/da/marks.ts'
 import { heightQuestion } from '../../../chain/offline-height.ts'
-import { queuedTransactions, surveyStore } from '../../../chain/queue.ts'
+import { queuedTransactions, type Survey, surveyStore } from '../../../chain/queue.ts'
 import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import type { Stores } from '../../../host/listing/listed-stores.ts'
 import { eventsIn } from '../../../host/systemd/log.ts'
@@ -23,19 +24,22 @@ export const stopSource: MigrationStep<'stopSource'> = {
   keepsJournal: 'first',
   plan: ({ source, runbook }) => [
     ...holdInWords(runbook),
-    `stop ${source.spec.unit} on ${source.spec.name} right after a block, check that it stopped cleanly, and read the last block from its log or its store`,
+    `stop ${source.spec.unit} on ${source.spec.name} right after a block, without a wait for DA, and read the last block from its log or its store`,
     `lock the store on ${source.spec.name} until the commit, so that no node can open it`,
   ],
   apply: async (context) => {
     const ahead = await workAheadOfStop(context)
-    const [noted, question] = await Promise.all([holdUsersAndNoteHead(context), questionForStore(context)])
-    await stopAndLock(context, question)
+    const [noted, asksAlways] = await Promise.all([
+      holdUsersAndNoteHead(context, ahead.survey),
+      mustAskStore(context),
+    ])
+    await stopAndLock(context, asksAlways)
     beginWorkOfLaterSteps(context, ahead)
     return noted === null ? {} : { noted }
   },
   changesOnly: async (context) => {
     await holdUsers(context)
-    await stopAndLock(context, [])
+    await stopAndLock(context, false)
   },
   verify: (context, measured) => verifyStop(context, measured?.noted),
 }
@@ -46,7 +50,7 @@ const commandsAtOnce = 5
 interface WorkAhead {
   /** The files of all stores; null if they could not be listed. */
   readonly before: Stores | null
-  readonly survey: Awaited<ReturnType<typeof surveyStore>>
+  readonly survey: Survey
 }
 
 /** Does what it can while the chain still runs. After the stop evha then lists only what has changed since. */
@@ -60,30 +64,31 @@ async function workAheadOfStop(context: MigrationContext): Promise<WorkAhead> {
 }
 
 /**
- * The question for the height of the stopped store. It is asked only if the log will not name the last block, because opening the database
- * costs the window a tenth of a second: the log names no block, or an earlier attempt was given up. A copy of the store is asked
- * in any case before the decision.
+ * Opening the database costs the window a tenth of a second. So a store that the node has closed is asked for its height only if the log
+ * names no block, or an earlier attempt was given up. A copy of the store is asked in any case before the decision.
  */
-async function questionForStore(context: MigrationContext): Promise<readonly string[]> {
-  const { source, attempt } = context
-  if (attempt === 1) {
-    // Few lines, because the stop must follow right after a block.
-    const events = await eventsIn(context, source, fact(context, 'fence').invocation, stopLinesMax)
-    if (lastProduced(events) !== null) return []
-  }
-  return heightQuestion(context, source.spec)
+async function mustAskStore(context: MigrationContext): Promise<boolean> {
+  if (context.attempt > 1) return true
+  // Few lines, because the stop must follow right after a block.
+  const events = await eventsIn(context, context.source, fact(context, 'fence').invocation, stopLinesMax)
+  return lastProduced(events) === null
 }
 
 /** The node needs at most 13 s to stop, 28 s at the worst (node.md: Stop). */
 const stopTimeoutMs = 45_000
 
 /** One job on the host stops the node, and then holds the lock of its store. */
-function stopAndLock(context: MigrationContext, question: readonly string[]): Promise<void> {
+function stopAndLock(context: MigrationContext, asksAlways: boolean): Promise<void> {
   const { source, run, attempt, ops } = context
   const asks = ops.shellText(whileArmed(source.spec, fencingToken(context), askToStop(source.spec.unit)).argv)
   return ops.startDetached(source.remote, {
     first: {
-      argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),
+      argv: stopAndRecordArgv(source.spec, run, attempt, {
+        asks,
+        marks: marksPath(source.spec),
+        question: heightQuestion(context, source.spec),
+        asksAlways,
+      }),
       says: `stop ${source.spec.unit}`,
       timeoutMs: stopTimeoutMs,
     },

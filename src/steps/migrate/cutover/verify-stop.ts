@@ -1,8 +1,9 @@
+import { lastWordsIn } from '../../../evnode/log/last-words.ts'
 import { readLog } from '../../../evnode/log/logs.ts'
 import { parts } from '../../../host/inspect.ts'
 import { eventsIn } from '../../../host/systemd/log.ts'
 import { inspectStopped, msOf, parseStopRecord } from '../../../host/systemd/stop-record.ts'
-import { readUnit, type UnitState } from '../../../host/systemd/systemd.ts'
+import { isUp, readUnit } from '../../../host/systemd/systemd.ts'
 import type { Head } from '../../../step/facts.ts'
 import { runOk } from '../../../step/run-command.ts'
 import { done, fact, notYet, type Verdict } from '../../../step/step.ts'
@@ -11,7 +12,7 @@ import { untilDone } from '../until-done.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { storeLockDir } from './store-lock.ts'
 
-/** Done when the sequencer has stopped cleanly, its store is locked, and its last block is certain. */
+/** Done when the sequencer is gone, its store is locked, and its last block is certain. */
 export async function verifyStop(
   context: MigrationContext,
   noted: Head | undefined,
@@ -30,8 +31,8 @@ export async function verifyStop(
   const [hostTime = '', shown = '', recorded = '', log = ''] = parts(inspected, 4)
   const record = parseStopRecord(recorded)
   if (record === null) return notYet(`${name}: ${unit} was not stopped yet`)
-  const exit = verifyCleanExit(readUnit(shown))
-  if (!exit.done) return notYet(`${name}: ${unit} ${exit.why}`)
+  const state = readUnit(shown)
+  if (isUp(state) || state.mainPid !== 0) return notYet(`${name}: ${unit} is ${state.active} after the stop`)
   // A process that still had the store open would hold this lock.
   if (storeLock.kind !== 'running')
     return notYet(`${name}: the process that holds the lock on the store is not running`)
@@ -41,7 +42,7 @@ export async function verifyStop(
     storeSaid,
     served: (noted ?? fenced).height,
   })
-  if (!last.done) return notYet(`${name}: ${last.why}`)
+  if (!last.done) return notYet(`${name}: ${last.why}; ${lastWordsIn(log)}`)
   // The host read its clock between question and answer: the middle gives how far it is ahead of this one.
   const aheadMs = msOf(hostTime) - (askedMs + answeredMs) / 2
   const exitHereMs = Math.round(exitAtMs - aheadMs)
@@ -52,13 +53,6 @@ export async function verifyStop(
     exitHereMs,
     ...(noted === undefined ? {} : { noted }),
   })
-}
-
-/** The node exits 0 only if it closed everything within its 10 s (node.md: Stop, Exit codes). */
-function verifyCleanExit({ active, result, mainPid, execMainStatus }: UnitState): Verdict<null> {
-  if (execMainStatus !== 0) return notYet(`stopped with exit ${execMainStatus} (${result})`)
-  if (active !== 'inactive' || mainPid !== 0) return notYet(`is ${active} after the stop`)
-  return result === 'success' ? done(null) : notYet(`did not stop cleanly (${result})`)
 }
 
 /** The last lines may reach the systemd journal a moment after the process has ended. */

@@ -120,10 +120,12 @@ export async function confirmLastHeight(context: MigrationContext, idle: readonl
  */
 function refuseLeftoverQueue(context: MigrationContext, queued: Queued): void {
   const { runbook, attempt, source } = context
-  if (runbook.traffic.route === null || attempt > 1 || hasClients(context)) return
-  if (typeof queued !== 'number' || queued === 0) return
+  const isSealed = attempt > 1 || (typeof queued !== 'number' && queued.wasForeseen === true)
+  if (runbook.traffic.route === null || isSealed || hasClients(context) || queued === 0) return
   throw stuck(
-    `${source.spec.name}: ${queued} transactions were still in its queue at the stop, and each member would run them again`,
+    typeof queued === 'number'
+      ? `${source.spec.name}: ${queued} transactions were still in its queue at the stop, and each member would run them again`
+      : `${source.spec.name}: its queue may still have transactions, which each member would run again. evha could not read it: ${queued.unknown}`,
     '`evha resume` makes the next attempt, which waits for an empty block before the stop',
   )
 }

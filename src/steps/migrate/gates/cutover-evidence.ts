@@ -1,13 +1,14 @@
 import { headOf } from '../../../chain/head.ts'
 import { changedSinceTrial } from '../../../check/preflight/starts/changes.ts'
 import { listTrials, withStarts } from '../../../check/preflight/starts/prove.ts'
+import { tryStop } from '../../../cluster/member/trial/stop.ts'
 import { meshIn, meshPlan } from '../../../evm/mesh/mesh.ts'
 import { hasClients, keepWarm } from '../../../evm/warm-up/warm-up.ts'
 import { inspectResources } from '../../../host/inspect.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence, Head } from '../../../step/facts.ts'
 import { onEach, stuck, until } from '../../../step/run-command.ts'
-import { done, notYet } from '../../../step/step.ts'
+import { done, fact, notYet } from '../../../step/step.ts'
 import { keepRoute, routeNote, tryHold } from '../../../traffic/keep-route.ts'
 import { routeNotes } from '../../../traffic/talkers/route.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
@@ -30,6 +31,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
       : ['install the proxies, and test that each finds the sequencer and can hold a request']),
     'check the disk space of every host, and the ports of every peer',
     'show what has changed on the hosts, and prepare the members again with it; test that each member and the sequencer can start',
+    'run the binary as the sequencer of a throwaway chain, and stop it as the cutover will',
     "ask each member's DA node with the member's token whether it may submit",
     'predict the downtime, and compare it with the budget',
   ],
@@ -38,6 +40,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     refuseUnstartable(given, await onEach(given.nodes, (host) => inspectResources(given, host)))
     const proved = await proveCutover(given)
     const [context, provedMs] = [withRenewed(given, proved), given.now()]
+    const stopTrial = await tryStopOnce(context)
     await keepRoute(context)
     // Users notice the trial, so it is made once.
     if (context.facts.weighCutover === undefined) await tryHold(context)
@@ -47,9 +50,18 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     // The work above may have taken hours.
     const isStale =
       context.now() - provedMs > provedFreshMs || (await changedSinceTrial(context, context.nodes)) !== ''
-    return { ...warmedUp, ...mesh, ...fresh, ...(isStale ? await proveAgain(context, proved) : proved) }
+    return {
+      stopTrial,
+      ...warmedUp,
+      ...mesh,
+      ...fresh,
+      ...(isStale ? await proveAgain(context, proved) : proved),
+    }
   },
-  changesOnly: (context) => listTrials(context, 'cutover', [context.source]),
+  changesOnly: async (context) => {
+    await listTrials(context, 'cutover', [context.source])
+    await tryStopOnce(context)
+  },
   verify: async (given, measured) => {
     if (measured === undefined) return notYet('the trial starts have not run yet')
     const context = withRenewed(given, measured)
@@ -57,11 +69,12 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     const forecast = await forecastDowntime(context, measured)
     refuseOverBudget(context, forecast)
     const notes = await routeNotes(context)
-    const { opening, warmedUp, mesh, renews = {} } = measured
+    const { opening, stopTrial, warmedUp, mesh, renews = {} } = measured
     const { parts, pass, daHeight, daAnswerMs } = forecast
     const gate: MigrationFacts['weighCutover'] = {
       pass,
       ...(opening === undefined ? {} : { opening }),
+      ...(stopTrial === undefined ? {} : { stopTrial }),
       daHeight,
       daAnswerMs,
       notes,
@@ -77,6 +90,19 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     }
     return done(withStarts(gate, measured))
   },
+}
+
+/** Each binary is tried once. */
+async function tryStopOnce(
+  context: MigrationContext,
+): Promise<NonNullable<MigrationFacts['weighCutover']['stopTrial']>> {
+  const { source, facts } = context
+  const { binarySha256 } = fact(context, 'check')
+  const earlier = facts.weighCutover?.stopTrial
+  if (earlier?.binarySha256 === binarySha256) return earlier
+  const cure =
+    'the chain keeps running. Type `evha abort`, and migrate with a newer evha, or with a release of the node that this evha knows'
+  return { binarySha256, seen: await tryStop(context, source, { binary: source.spec.binary, cure }) }
 }
 
 /** Older trial starts are repeated before the gate is shown. */

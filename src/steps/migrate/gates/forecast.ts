@@ -1,6 +1,7 @@
 import { blocked, type EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import type { DaPlace } from '../../../chain/da/places.ts'
+import { untriedStopRows } from '../../../cluster/member/trial/stop.ts'
 import { distances, replayLeft } from '../../../evm/warm-up/distances.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
 import { inspectResources } from '../../../host/inspect.ts'
@@ -44,7 +45,7 @@ export async function forecastDowntime(
     places: daPlaces,
   } = await inspectDa(context, roundMs)
   const pass = measured.pass ?? lastPassOf(context)
-  const { opening } = measured
+  const { opening, stopTrial } = measured
   const opened = opening === undefined ? {} : { opening }
   const clients = hasClients(context) ? await distances(context) : null
   const replay = clients === null ? null : replayLeft(context, clients)
@@ -54,11 +55,13 @@ export async function forecastDowntime(
     daAnswerMs,
     pollsDa,
     ...opened,
+    ...(stopTrial === undefined ? {} : { stop: stopTrial.seen }),
     ...(replay === null ? {} : { replay }),
   })
   const cold = await coldClients(context)
   const parts = cold.length === 0 ? usual : withColdClient(usual)
   const delays = [
+    ...untriedStopRows(stopTrial?.seen),
     ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
     ...(daAnswerMs === 0 ? [] : [['slow DA', slowDaInWords(daAnswerMs, pollsDa)] as const]),
     ...(cold.length === 0 ? [] : [['just started', coldInWords(cold)] as const]),

@@ -4,7 +4,7 @@ import { lazyMs } from '../../../chain/lazy.ts'
 import { daTrips } from '../../../evnode/da.ts'
 import { firstClientBlock, replayBeginsMs } from '../../../evnode/execution.ts'
 import { fact } from '../../../step/step.ts'
-import type { Opening, PredictedPart, Replay } from '../../../step/window-figures.ts'
+import type { Opening, PredictedPart, Replay, StopTrial } from '../../../step/window-figures.ts'
 import type { LastPass, MigrationContext } from '../facts.ts'
 
 /** The parts of the gap in their order, and their names for the operator. */
@@ -28,6 +28,7 @@ export interface JustMeasured {
   /** On a chain with execution clients: the blocks that the client farthest behind has to replay. */
   readonly replay?: Replay
   readonly opening?: Opening
+  readonly stop?: StopTrial
   /** One answer of the slowest DA node. */
   readonly daAnswerMs?: number
   /** Every member polls DA. */
@@ -57,12 +58,13 @@ function usual(
 /** The window, part by part. The sum is the predicted gap, from the last old block to the first cluster block. */
 export function predictWindow(
   context: Pick<MigrationContext, 'facts' | 'seen'>,
-  { roundMs, pass, replay, opening, daAnswerMs = 0, pollsDa = false }: JustMeasured,
+  { roundMs, pass, replay, opening, stop, daAnswerMs = 0, pollsDa = false }: JustMeasured,
 ): readonly PredictedPart[] {
   const smoke = fact(context, 'smoke')
   const defaults = usual(fact(context, 'check').blockTimeMs)
   const startMs = Math.max(...Object.values(smoke.startMs))
   const measured: Partial<Record<WindowPart, number>> = {
+    ...stopParts(stop, roundMs),
     // The window asks for the changes in one round, and has about as much to move as the last pass.
     sync: roundMs + movingMs(pass),
     // The digests come with the copy, so only the execution clients may be left to ask.
@@ -83,7 +85,7 @@ export function predictWindow(
       : context.seen.find(({ times }) => times.some((one) => one[name] !== undefined))
     // The node's own parts take about the same time on the same hosts; the parts that depend on the data were just
     // measured.
-    if (seen !== undefined && (fresh === undefined || name === 'warm' || name === 'decision')) {
+    if (seen !== undefined && (fresh === undefined || !['sync', 'proof'].includes(name))) {
       const part = { name, ...spread(seen.times.flatMap((one) => one[name] ?? [])), source: seen.from }
       // Only a window of this chain had its tables and its DA.
       return seen.from === 'rehearsal' ? withWaits(part) : part
@@ -93,6 +95,12 @@ export function predictWindow(
     const [p50Ms, p95Ms] = defaults[name]
     return withWaits({ name, p50Ms, p95Ms, source: 'default' })
   })
+}
+
+/** A node that evha has to kill leaves a store that is opened once more before it is locked. */
+function stopParts(stop: StopTrial | undefined, roundMs: number): Partial<Record<WindowPart, number>> {
+  if (stop === undefined || 'untried' in stop) return {}
+  return { stop: stop.stopMs, ...(stop.closesItself ? {} : { height: stop.openMs + roundMs }) }
 }
 
 /** A pass without its list of all files, which the window makes before the stop. */

@@ -5,7 +5,10 @@ root=$1 name=$2 units=$3 exemptions=$4
 . end-guard.sh
 [ -e "$root/images-before" ] || exit 0
 # A dead-man switch would start a node again.
-for pattern in "evha-dead-man-$name-*" "evha-warm-up-$name-*" "evha-smoke-stage-[1-7].*" "evha-frame-stage-[1-7].*" "$name-*"; do systemctl stop "$pattern"; done
+for pattern in "evha-dead-man-$name-*" "evha-warm-up-$name-*" "evha-smoke-stage-[1-7].*" "evha-frame-stage-[1-7].*"; do systemctl stop "$pattern"; done
+# A single sequencer would wait for DA at its stop.
+systemctl kill --signal=SIGKILL "$name-[1-7].service" 2>/dev/null || :
+systemctl stop "$name-*"
 # The route's units have the name of the chain.
 chain='rehearsal-????????'
 for pattern in "evha-proxy-$chain.*" "evha-forward-$chain-*"; do

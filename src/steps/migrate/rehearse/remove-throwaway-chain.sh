@@ -9,6 +9,8 @@ if [ -e "$genesis" ] && ! grep -q "\"chain_id\": *\"$chain\"" "$genesis"; then
   exit 3
 fi
 systemctl stop "$full" 2>/dev/null || true
+# A single sequencer would wait for DA at its stop.
+systemctl kill --signal=SIGKILL "$unit" 2>/dev/null || true
 systemctl stop "$unit" 2>/dev/null || true
 end_guard "$guardUnit" "$guardDropIn"
 systemctl disable "$unit" 2>/dev/null || true
