@@ -89,12 +89,17 @@ export class Users {
       sent: all.length,
       refused: all.filter(({ isAccepted }) => !isAccepted).length,
       lost: lost(),
-      twice: [...this.#found].filter(([body, times]) => body.startsWith('user=') && times.length > 1).length,
+      twice: this.twice,
       longestWaitMs: all.reduce(
         (max, { body, atMs }) => Math.max(max, (this.#found.get(body)?.[0] ?? atMs) - atMs),
         0,
       ),
     }
+  }
+
+  /** After `count` or `readFrom`: how many transactions are in several blocks. */
+  get twice(): number {
+    return [...this.#found].filter(([body, times]) => body.startsWith('user=') && times.length > 1).length
   }
 
   /** After `count` or `readFrom`: when each transaction was sent that was refused, or is in no block. */

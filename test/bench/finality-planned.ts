@@ -5,31 +5,36 @@ import { headOf, leaderOf } from '../site/blocks.ts'
 import { expectReport, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
 import { dataLateMs, fullNode, type Scene } from './finality-scene.ts'
 
-async function stops(
+/** `work` may return the report of its run. */
+export async function stops(
   scene: Scene,
   name: string,
   nodes: readonly string[],
-  work: () => Promise<unknown>,
+  work: () => Promise<object>,
+  judgesFullNode = true,
 ): Promise<void> {
   const beganMs = Date.now()
-  await work()
+  const repeatedBefore = scene.users.twice
+  const { gapMs }: { gapMs?: number | null } = await work()
   const [endMs, head] = [Date.now(), await headOf(scene.hosts, nodes)]
   const [finalMs, fullMs] = await Promise.all([
     scene.finalAfter(nodes, head, endMs),
-    scene.finalAfter([fullNode], head, endMs),
+    judgesFullNode ? scene.finalAfter([fullNode], head, endMs) : undefined,
   ])
   const repeats = await scene.newRepeats()
   const lost = await scene.lostBetween(beganMs, Date.now())
+  const repeated = scene.users.twice - repeatedBefore
   const lostFrom = lost[0] && new Date(lost[0]).toISOString().slice(11, 19)
   await scene.tell(
     name,
     beganMs,
-    { tookMs: endMs - beganMs, head, finalMs, fullMs, repeats, lost: lost.length, lostFrom },
+    { tookMs: endMs - beganMs, gapMs, head, finalMs, fullMs, repeats, lost: lost.length, lostFrom, repeated },
     {
       'a header twice before its data': repeats.length > 0,
       'not final': finalMs === null,
       'the full node is not final': fullMs === null,
       'transactions lost': lost.length > 0,
+      'transactions repeated': repeated > 0,
     },
   )
 }

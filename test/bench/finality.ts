@@ -18,6 +18,7 @@ import { killBesideLateDa } from './finality-late.ts'
 import { changeLeaders, thereAndBackAndThere } from './finality-planned.ts'
 import { restoreBesideLaggingDa } from './finality-restore.ts'
 import { Miss, Scene } from './finality-scene.ts'
+import { goBack, healCrashed, migrateAgainAndAgain } from './finality-single.ts'
 import { healStuck, strikeUntilStuck } from './finality-stuck.ts'
 import { layFullNode } from './full-node.ts'
 
@@ -26,6 +27,9 @@ const { values } = parseArgs({
     faults: { type: 'string' },
     late: { type: 'string' },
     planned: { type: 'string' },
+    returns: { type: 'string' },
+    migrations: { type: 'string' },
+    crashed: { type: 'boolean', default: false },
     reboots: { type: 'string' },
     accounts: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
@@ -38,10 +42,15 @@ const { values } = parseArgs({
     on: { type: 'string' },
   },
 })
-for (const name of ['faults', 'late', 'planned', 'reboots', 'seed'] as const)
+for (const name of ['faults', 'late', 'planned', 'reboots', 'returns', 'migrations', 'seed'] as const)
   if (!/^\d+$/.test(values[name] ?? '0')) throw new Error(`--${name} is a whole number`)
-const { late, planned, reboots, accounts, restore, stuck, on: keptDir } = values
-const hasPart = (planned ?? late ?? reboots) !== undefined || accounts || restore || stuck
+const { late, planned, reboots, returns, migrations, crashed, accounts, restore, stuck, on: keptDir } = values
+const hasPart =
+  (planned ?? late ?? reboots ?? returns ?? migrations) !== undefined ||
+  crashed ||
+  accounts ||
+  restore ||
+  stuck
 const faults = values.faults ?? (hasPart ? undefined : '40')
 const random = new Random(Number(values.seed))
 const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, readLateMs: 0, frozenAt: 0, emptyFor: [] }
@@ -90,6 +99,10 @@ try {
     await part(main, { beforeUsers, work: (scene) => killBesideLateDa(scene, Number(late), random) })
   if (planned !== undefined)
     await part(main, { setUp: thereAndBackAndThere, work: (scene) => changeLeaders(scene, Number(planned)) })
+  if (returns !== undefined) await part(main, { work: (scene) => goBack(scene, Number(returns)) })
+  if (migrations !== undefined)
+    await part(main, { work: (scene) => migrateAgainAndAgain(scene, Number(migrations)) })
+  if (crashed) await part(main, { work: healCrashed })
   if (reboots !== undefined)
     await part(main, { beforeUsers, work: (scene) => rebootLeaders(scene, Number(reboots)) })
   if (accounts) await part(main, { beforeUsers, work: emptyAccounts })
