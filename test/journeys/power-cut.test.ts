@@ -182,6 +182,27 @@ journey(
     const stageOfLostMarks: typeof stage = releaseOfOldNode().has('marksByHash') ? () => {} : stage
 
     stage(
+      'the sequencer crashes while data is late: finality stops, and a restart heals it',
+      async (hosts) => {
+        const da = slowDaOf(hosts)
+        await da.set({ dataLateMs: 8_000 })
+        await runOnHost(hosts, 'node-1', `curl -sf -d late=1 ${intake}/tx`)
+        const late = await until('a header that the sequencer has submitted before its data', async () => {
+          const height = (await da.inFlight()).find(({ item }) => item === 'data')?.heights[0]
+          const headers = await hosts.rpcOf('node-1').counter(counterKeys.submitted)
+          return height !== undefined && headers.kind === 'ok' && headers.value >= height ? height : undefined
+        })
+        await da.set({ dataLateMs: 0 })
+        await runOnHost(hosts, 'node-1', 'systemctl kill --signal=SIGKILL ev-node')
+        await makesBlocks(hosts, 'node-1')
+        await submitsUnread(hosts, 'node-1')
+        expect(await includedOf(hosts, 'node-1')).toBeLessThan(late)
+        await expectExit(hosts, 0, 'restart RUNBOOK', 'restart')
+        await includesHead(hosts, ['node-1'])
+      },
+    )
+
+    stage(
       'the sequencer loses its power while it tries a build that stalls: the old build returns',
       async (hosts) => {
         await keepUsual(hosts)

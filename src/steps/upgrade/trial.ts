@@ -85,7 +85,10 @@ async function tryNewStop(context: UpgradeContext, present: StopTrial): Promise<
   const getsMarks = 'closesItself' in present && !present.closesItself
   const seen = await tryStopOf(context, { binary: newBinary(context.source.spec).next, cure, getsMarks })
   if ('untried' in seen && !context.dryRun)
-    throw pointless(`${name}: the new version fails where the present one works: ${seen.untried}`, cure)
+    throw pointless(
+      `${name}: the new version fails where the present one works: ${seen.untried}; evha has stopped nothing`,
+      cure,
+    )
 }
 
 /** The words that run the new version's program. */
