@@ -302,3 +302,21 @@ oldDay('a member that logs its key stops polling at its next restart', async (to
   await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([polled, `${plain}/k3y`, polled])
 })
+
+day('no trial gets the key of a DA address, and a rollback gives a `ws` address back', async (today) => {
+  const keyed = 'ws://127.0.0.1:7980/k3y'
+  await edit(today, 'node-1', config, plain, keyed)
+  const trials = new Set<string>()
+  today.sim.meets = ({ files }, argv) => {
+    const text = files.read(argv.find((word) => /^\/.*smoke.*\.service$/.test(word)) ?? '')
+    if (text?.includes('PrivateNetwork=yes') === true) trials.add(text)
+  }
+  await today.migrated('at the finish gate')
+  expect(addresses(today)).toEqual(names.map(() => `${plain}/k3y`))
+  await edit(today, 'node-1', config, 'block_time: 1s', 'block_time: 1s\n  max_pending_headers_and_data: 900')
+  await today.type(`rollback ${confirm('rollback')}`)
+  expect(readConfig(read(today, 'node-1', config))).toMatchObject({ daAddress: keyed, maxPending: 900 })
+  expect(new Set([...trials].map((text) => text.includes('da.address=http://127.0.0.1:1')))).toEqual(
+    new Set([true]),
+  )
+})

@@ -1,14 +1,18 @@
 import { type Command, changes, sh } from '../../../base/command.ts'
+import { daAddressKey, pollingLogsKey } from '../../../evnode/config/da-polling.ts'
+import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import type { ConfigChanges } from '../../../evnode/config/text.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { withoutKeeper } from '../../../evnode/unit/da-start.ts'
 import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
 import { aloneUnit, frameUnit } from '../../../evnode/unit/trial.ts'
-import { parseUnit, type Unit, unitList } from '../../../evnode/unit/unit.ts'
+import { parseUnit, specifiersOf, type Unit, unitList } from '../../../evnode/unit/unit.ts'
 import { holdsContainer } from '../../../host/container/contained.ts'
 import { asideSuffix } from '../../../host/fence/key-aside.ts'
-import { readFile } from '../../../host/files/files.ts'
+import { readFile, readSecretFile } from '../../../host/files/files.ts'
 import { serviceUser } from '../../../host/service-user.ts'
 import { sha256 } from '../../../host/source-files.ts'
+import { withVariables } from '../../../host/systemd/started-node.ts'
 import { reloadUnits } from '../../../host/systemd/systemd.ts'
 import {
   configPath,
@@ -20,7 +24,7 @@ import {
 } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runOk } from '../../../step/run-command.ts'
+import { orNull, runOk } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
 import { throwawayKey } from './signing.ts'
 import { scratchOf, type TrialContext } from './trial.ts'
@@ -56,9 +60,13 @@ export async function prepareTrialUnit(context: TrialContext, host: Host): Promi
     besideLive,
     tellsWhenUp,
     ...key,
-    // A higher level would hide the line with its namespaces.
-    ...(context.continuesSource ? { settings: { 'log.level': 'info' } } : {}),
     ...context.instead,
+    settings: {
+      // A higher level would hide the line with its namespaces.
+      ...(context.continuesSource ? { 'log.level': 'info' } : {}),
+      ...(await withoutDaKey(context, host, unit)),
+      ...context.instead?.settings,
+    },
   }
   const frame = besideLive ? null : frameUnit(unit, input)
   const alone = aloneUnit(unit, tellsWhenUp ? { ...input, raftDir: spec.raftDir } : input)
@@ -69,6 +77,28 @@ export async function prepareTrialUnit(context: TrialContext, host: Host): Promi
     digest: sha256(`${frame ?? ''}\n${alone}`),
     hasCommandsBefore: !besideLive && unitList(unit, 'Service', 'ExecStartPre').length > 0,
   }
+}
+
+/** The unit with its variables, and the settings with which it will start the node. */
+export async function readFutureSettings(context: TrialContext, host: Host, unit: Unit) {
+  const { spec } = host
+  const configText = await runOk(context, host, readSecretFile(futureConfigPath(context, spec)))
+  const named = parseUnit(unit.text, unit.dropIns, { specifiers: specifiersOf(spec.unit) })
+  const filled = await withVariables(
+    (command) => runOk(context, host, command),
+    named,
+    serviceUser(context, spec),
+  )
+  return { unit: filled, config: effectiveConfig({ unit: filled, configText }) }
+}
+
+/** A node that cannot reach DA logs its whole address, and a private network has no DA (node.md: Polling DA). */
+async function withoutDaKey(context: TrialContext, host: Host, unit: Unit): Promise<ConfigChanges> {
+  // The trial itself says best what is wrong with files that cannot be read.
+  const future = context.dryRun ? null : await orNull(context, () => readFutureSettings(context, host, unit))
+  return future !== null && pollingLogsKey(future.config.daAddress)
+    ? { [daAddressKey]: 'http://127.0.0.1:1' }
+    : {}
 }
 
 /**

@@ -1,21 +1,17 @@
 import { createHash } from 'node:crypto'
-import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { withKeyIn, withoutQuorum } from '../../../evnode/config/raft-changes.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { addedFrameUnit } from '../../../evnode/unit/trial.ts'
-import { parseUnit, specifiersOf } from '../../../evnode/unit/unit.ts'
 import { keyAsidePath } from '../../../host/fence/key-aside.ts'
-import { readSecretFile } from '../../../host/files/files.ts'
 import { moveRaftDirAside, readStamp, writeStamp } from '../../../host/files/stamp.ts'
 import { fileExists } from '../../../host/files/swap.ts'
 import { raftMembers } from '../../../host/members.ts'
 import { serviceUser } from '../../../host/service-user.ts'
-import { withVariables } from '../../../host/systemd/started-node.ts'
 import { endUnit } from '../../../host/systemd/systemd.ts'
 import type { Smoke } from '../../../step/facts.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../../step/step.ts'
-import { futureConfigPath, installScratch, type OnTrial, prepareTrialUnit } from './future-unit.ts'
+import { installScratch, type OnTrial, prepareTrialUnit, readFutureSettings } from './future-unit.ts'
 import { proveNamespaces } from './namespaces.ts'
 import { makeThrowawayKey, trySigning } from './signing.ts'
 import {
@@ -203,10 +199,8 @@ async function tryKms(context: TrialContext, host: Host, { unit }: OnTrial): Pro
   const user = serviceUser(context, spec)
   await runOk(context, host, makeThrowawayKey(spec, user))
   if (context.dryRun) return false
-  const configText = await runOk(context, host, readSecretFile(futureConfigPath(context, spec)))
-  const named = parseUnit(unit.text, unit.dropIns, { specifiers: specifiersOf(spec.unit) })
-  const filled = await withVariables((command) => runOk(context, host, command), named, user)
-  const { kms } = effectiveConfig({ unit: filled, configText })
+  const { unit: filled, config } = await readFutureSettings(context, host, unit)
+  const { kms } = config
   if (kms === null)
     throw stuck(`${spec.name}: its signer.signer_type is not kms, but the other nodes use a KMS`)
   return trySigning(context, host, filled, kms)

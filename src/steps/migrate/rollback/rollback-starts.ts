@@ -2,7 +2,7 @@ import { Secret } from '../../../base/secret.ts'
 import { readFutureNode } from '../../../check/preflight/starts/needs.ts'
 import { proveStarts } from '../../../check/preflight/starts/prove.ts'
 import { isIn, probeMembers } from '../../../cluster/members.ts'
-import { daAddressKey, polledAddress } from '../../../evnode/config/da-polling.ts'
+import { addressFor, daAddressKey, isPolled } from '../../../evnode/config/da-polling.ts'
 import { unitOverrides } from '../../../evnode/config/effective.ts'
 import { settings } from '../../../evnode/config/settings.ts'
 import { configValues, withValuesOf } from '../../../evnode/config/text.ts'
@@ -95,9 +95,10 @@ async function carryEdits(context: MigrationContext): Promise<string[]> {
   const single = await readFutureNode(context, source, next)
   const [old, flags] = [configValues(single.configText), unitOverrides(single.unit)]
   const present = await runOk(context, source, readSecretFile(configPath(spec)))
-  // The address with which a member polls DA is evha's change, and no edit of the operator.
+  // The address with which a member follows DA is evha's change, and no edit of the operator.
   const isEdit = (key: string, value: string) =>
-    value !== old.get(key) && (key !== daAddressKey || value !== polledAddress(old.get(key) ?? ''))
+    value !== old.get(key) &&
+    (key !== daAddressKey || value !== addressFor(old.get(key) ?? '', isPolled(value)))
   const keys = [...configValues(present)].flatMap(([key, value]) =>
     mayCarry(key) && isEdit(key, value) && !(key in flags) ? key : [],
   )
