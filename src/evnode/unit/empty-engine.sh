@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs an EVM node, whose command follows, beside an execution client that knows only empty blocks. So the node comes
-# to sign a block, and the host's real client never hears of it. The client ends with the node.
+# Runs an EVM node, whose command follows, beside an execution client that knows only empty blocks. So the node makes
+# and follows blocks, and the host's real client never hears of them. The client ends with the node.
 set -eu
 # shellcheck disable=SC2016 # Perl expands this text.
 exec perl -MIO::Socket::INET -e '
@@ -10,24 +10,27 @@ exec perl -MIO::Socket::INET -e '
   sub zeros { my $bytes = shift; map { qq("$_":"0x) . "00" x $bytes . q(") } @_ }
   my $shared = join ",", zeros(32, qw(parentHash stateRoot receiptsRoot)), zeros(256, "logsBloom"), zeros(0, "extraData"),
     q("transactions":[]), map { qq("$_":"0x1") } qw(gasLimit gasUsed timestamp baseFeePerGas);
-  my $header = join ",", $shared, zeros(32, qw(hash sha3Uncles transactionsRoot)), q("difficulty":"0x0","number":"0x0");
-  my $payload = join ",", $shared, zeros(32, qw(blockHash prevRandao)), zeros(20, "feeRecipient"), q("blockNumber":"0x1");
-  my @results = (
-    [qr/engine_forkchoiceUpdated/, q({"payloadStatus":{"status":"VALID"},"payloadId":"0x0000000000000001"})],
-    [qr/engine_getPayload/, qq({"executionPayload":{$payload},"blockValue":"0x0","executionRequests":[]})],
-    [qr/engine_newPayload/, q({"status":"VALID"})],
-    [qr/eth_getBlockByNumber.*"(0x0|latest)"/, "{$header}"],
-    [qr/eth_getBlockByNumber/, "null"],
-    [qr/txpoolExt_getTxs/, "[]"],
-  );
+  my $header = join ",", $shared, zeros(32, qw(hash sha3Uncles transactionsRoot)), q("difficulty":"0x0");
+  my $payload = join ",", $shared, zeros(32, qw(blockHash prevRandao)), zeros(20, "feeRecipient");
+  my $head = 0;
+  sub block { $_[0] > $head ? "null" : sprintf q({%s,"number":"0x%x"}), $header, $_[0] }
+  sub result {
+    local $_ = shift;
+    return q({"payloadStatus":{"status":"VALID"},"payloadId":"0x0000000000000001"}) if /engine_forkchoiceUpdated/;
+    return sprintf q({"executionPayload":{%s,"blockNumber":"0x%x"},"blockValue":"0x0","executionRequests":[]}), $payload, $head + 1
+      if /engine_getPayload/;
+    if (/engine_newPayload.*"blockNumber":"0x(\w+)"/) { $head = hex $1; return q({"status":"VALID"}) }
+    return block(/"0x(\w+)"/ ? hex $1 : $head) if /eth_getBlockByNumber/;
+    return /txpoolExt_getTxs/ ? "[]" : undef;
+  }
   while (getppid == $node) {
     my $client = $listener->accept or next;
     my ($length, $body) = (0, "");
     while (<$client>) { $length = $1 if /^content-length: *(\d+)/i; last if /^\r?$/ }
     read $client, $body, $length;
     my ($id) = $body =~ /"id":(\d+)/;
-    my ($known) = grep { $body =~ $_->[0] } @results;
-    my $answer = $known ? qq("result":$known->[1]) : q("error":{"code":-32601,"message":"Method not found"});
+    my $result = result($body);
+    my $answer = defined $result ? qq("result":$result) : q("error":{"code":-32601,"message":"Method not found"});
     $answer = qq({"jsonrpc":"2.0","id":$id,$answer});
     print $client "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: ", length $answer, "\r\n\r\n$answer";
   }
