@@ -2,8 +2,8 @@ import { provable } from '../../machine/proof/prove.ts'
 import { upgrade as searched } from '../../machine/proof/upgrade.ts'
 import { type UpgradeStep, upgradeMachine, upgradeVersion } from '../../machine/upgrade.ts'
 import { check } from '../../steps/upgrade/check.ts'
+import { evidenceWithDowngrade } from '../../steps/upgrade/downgrade.ts'
 import { endUpgrade } from '../../steps/upgrade/end.ts'
-import { collectEvidence } from '../../steps/upgrade/evidence.ts'
 import type { UpgradeFacts } from '../../steps/upgrade/facts.ts'
 import { installVersion } from '../../steps/upgrade/install.ts'
 import { awaitBlock, switchVersion } from '../../steps/upgrade/switch.ts'
@@ -23,7 +23,15 @@ export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
   abortDoes: 'removes the new version; a restart that has already begun is completed first',
   whenSignedTwice: runsOn,
   gates: ['restart'],
-  steps: { check, installVersion, tryVersion, collectEvidence, switchVersion, awaitBlock, endUpgrade },
+  steps: {
+    check,
+    installVersion,
+    tryVersion,
+    collectEvidence: evidenceWithDowngrade,
+    switchVersion,
+    awaitBlock,
+    endUpgrade,
+  },
   sees: {
     check: ({ head: { height } }, node) => ({
       by: 'single',
