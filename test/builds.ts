@@ -1,5 +1,7 @@
 // Builds of the node with one difference each, as shell programs in front of the usual one.
 
+import { usualRelease } from '../lab/standin/release.ts'
+
 const starts = '*--help*) ;; start*)'
 const differences = {
   good: () => '',
@@ -16,6 +18,13 @@ const differences = {
   crashes: () => `${starts} echo 'Error: this build does not start' >&2; exit 1 ;;`,
   /** Passes its trial, and breaks evnode.yaml within the downtime. */
   spoils: () => `*evha-trial*) ;; ${starts} echo '{ broken' >> "$3/config/evnode.yaml"; exit 1 ;;`,
+  /** The stand-in as the newest release. */
+  newest: () => `*) export EVHA_STANDIN_RELEASE=${usualRelease} ;;`,
+  /** Its help lacks a flag that came with v1.2.0. */
+  older: (usual: string) => `*--help*) ${usual} "$@" | grep -v node.promotable; exit ;;`,
+  /** Its Raft requests name their sender in another way than the guard's filter expects. Only the stand-in sends that name. */
+  renamesSender: () =>
+    `start*) for word; do shift; case $word in *raft_addr=127.0.0.1:*) word=\${word%=*}=localhost:\${word##*:} ;; esac; set -- "$@" "$word"; done ;;`,
   /** Accepts transactions and answers, but makes no block. */
   stalls: () => `${starts} set -- "$@" --evnode.node.block_time=1h ;;`,
 }

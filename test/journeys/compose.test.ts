@@ -186,16 +186,17 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
         await expectRelease(hosts, 7)
       }
 
-      expect((await expectExit(hosts, 4, pulled)).said).toContain(`from the registry, digest ${digest}`)
+      const gate = (await expectExit(hosts, 4, pulled)).said
+      expect(gate).toContain(`from the registry, digest ${digest}`)
+      expect(gate).toContain('it stopped the new build from signing, on a throwaway cluster')
+      expect(gate).not.toContain('DOWNGRADE')
       // Between the gate and the start, the name that evha has pinned moves to the other image.
       await runOnHost(
         hosts,
         'node-2',
         `docker tag ${tag} $(sed -n 's/^ *image: "\\(.*\\)"/\\1/p' /opt/ev-node/*.evha-new)`,
       )
-      expect((await expectExit(hosts, 0, 'resume', 'restart')).said).toMatch(
-        /the guard of \S+ passed the test/,
-      )
+      expect((await expectExit(hosts, 0, 'resume', 'restart')).said).not.toContain('the leader once')
       await expectRelease(hosts, 2)
       expect(await ownId()).toBe(built)
     },

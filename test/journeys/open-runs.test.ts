@@ -18,7 +18,7 @@ import {
   toFinishGate,
   wordsFor,
 } from '../site/operator.ts'
-import { onLab, onlyIf } from '../site/set-ups.ts'
+import { onLab, onlyIf, withOldNode } from '../site/set-ups.ts'
 import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 
 /** Returns the id of the run. */
@@ -35,7 +35,7 @@ function upgradeTo(lab: Lab, build: Build): string {
   return `restart RUNBOOK --binary ${join(lab.stateDir, build)}`
 }
 
-const three = onlyIf(hasReleased(releases.first), onLab(3))
+const three = onlyIf(hasReleased(releases.first), withOldNode(onLab(3)))
 
 /** Returns the id of the run. The first release starts its trial node with a program that the lab lacks. */
 async function migrationLeftBy(commit: string, lab: Lab, ...gates: string[]): Promise<string> {
@@ -103,6 +103,11 @@ journey('open runs', { setUps }, (stage, setUp) => {
     rmSync(join(lab.stateDir, 'runs', run), { recursive: true })
   })
 
+  stage("a cluster's gate calls an older build a downgrade", async (lab) => {
+    expect((await expectExit(lab, 4, upgradeTo(lab, 'older'))).said).toContain('DOWNGRADE')
+    await expectExit(lab, 5, 'abort')
+  })
+
   stage('a binary that does not start reaches one member, which gets the old one back', async (lab) => {
     const report = await expectReport(lab, 5, upgradeTo(lab, 'crashes'), 'restart')
     expect(report).toMatchObject({
@@ -136,7 +141,7 @@ journey('open runs', { setUps }, (stage, setUp) => {
         expect((await expectReport(lab, 3, upgradeTo(lab, build), 'restart')).failure?.message).toMatch(says)
         await expectExit(lab, 5, 'abort')
       }
-      await expectExit(lab, 4, upgradeTo(lab, 'good'))
+      expect((await expectExit(lab, 4, upgradeTo(lab, 'older'))).said).toContain('DOWNGRADE')
       await runOnHost(lab, source, 'echo >> bin/testapp.evha-new')
       expect((await lab.evha(...wordsFor(lab, 'resume', 'restart'))).stderr).toContain(
         'has changed since the trial',

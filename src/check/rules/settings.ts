@@ -181,7 +181,7 @@ function unprovedBuild(
       spec.name,
       'evha has not yet tested that the guard can stop this build from signing',
       "the guard's packet filter depends on how the node uses Raft; if the filter fails, a leader with an outdated store can sign heights twice",
-      'evha restart RUNBOOK; it tests the build, which costs two extra failovers',
+      'evha restart RUNBOOK; it tests the build on a throwaway cluster',
       `no member has sha256 ${sha256.slice(0, 12)}… in ${provedDir(spec)}`,
     ),
   ]

@@ -4,6 +4,7 @@ import { daEvidence } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
 import { imageRow } from '../../cluster/member/version/choose-images.ts'
+import { downgradeRows } from '../../cluster/member/version/downgrade.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { unprovedAmong } from '../../cluster/prove-hold.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
@@ -12,9 +13,10 @@ import { boundDigest } from '../../step/approval-digest.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import { clientRows } from './clients.ts'
-import { askedOf, type RestartFacts } from './facts.ts'
+import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
 import { askedNodes, stageAgain } from './install-files.ts'
 import { isBareMajority } from './present.ts'
+import { isPlainRestart } from './test-guard.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -48,10 +50,10 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       .sort((a, b) => Number(a === leader) - Number(b === leader))
     const successor = askedOf(context).leader
     const da = await daEvidence(context, { members: context.nodes, leader }, askedNodes(context, leader))
-    // A failed trial must not take a new setting back, nor hold up the restart of one member.
-    const { isNew, isOnlyPolling = false } = fact(context, 'layNew')
-    const isPlain = Object.keys(askedOf(context)).length === 0 && (!isNew || isOnlyPolling)
-    const provesBuild = isPlain && (await unprovedAmong(context, context.nodes)).length > 0
+    const installed = fact(context, 'layNew')
+    const provesBuild =
+      isPlainRestart(context, installed) && (await unprovedAmong(context, context.nodes)).length > 0
+    const takers = hasNewBuild(context) ? askedNodes(context) : []
     const gate: RestartFacts['weighRestart'] = {
       daAnswerMs: da.answerMs,
       ...(provesBuild ? { provesBuild } : {}),
@@ -68,6 +70,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ['order', askedOf(context).together ? 'all at once, at one height' : order.join(', ')],
         ...(successor === undefined ? [] : [['next leader', successor] as const]),
         ...rebootRows(context, order),
+        ...(await downgradeRows(context, takers, installed.images?.node?.image)),
         ...whatIsNew(context),
         ...(provesBuild ? [trialRow('present')] : []),
         ...(await sharedBinaryRows(context, askedOf(context).binary === undefined ? [] : context.nodes)),
@@ -132,6 +135,11 @@ function rebootRows(
   return [['reboot', `each of these hosts reboots, with everything else that runs on it${away}`]]
 }
 
+const passedRow = [
+  'guard',
+  'passed the test: it stopped the new build from signing, on a throwaway cluster',
+] as const
+
 const trialRow = (which: string) =>
   [
     'guard',
@@ -140,7 +148,7 @@ const trialRow = (which: string) =>
 
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {
   const { binary, image } = askedOf(context)
-  const { diff, images } = fact(context, 'layNew')
+  const { diff, images, isGuardTested } = fact(context, 'layNew')
   const secrets = new Set(Object.values(fact(context, 'check').keyFiles ?? {}).map(([, path]) => path))
   const lines = [...new Set(Object.values(diff).flat())]
   return [
@@ -150,10 +158,10 @@ function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, strin
       (path) => ['passphrase', `${path} gets the new passphrase; the key stays the same`] as const,
     ),
     ...lines.map((line) => ['evnode.yaml', line] as const),
-    ...((binary ?? image) === undefined || askedOf(context).together
+    ...(hasNewBuild(context) ? [isGuardTested ? passedRow : trialRow('new')] : []),
+    ...(!hasNewBuild(context) || askedOf(context).together
       ? []
       : ([
-          trialRow('new'),
           [
             'if it fails',
             'a node that does not come back gets the old version back, and is repaired if its state has changed',

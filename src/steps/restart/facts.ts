@@ -29,6 +29,11 @@ export interface AskedRestart extends AskedVersion {
 
 export const askedOf = ({ asked }: { readonly asked: unknown }) => (asked ?? {}) as AskedRestart
 
+export function hasNewBuild(context: { readonly asked: unknown }): boolean {
+  const { binary, image } = askedOf(context)
+  return (binary ?? image) !== undefined
+}
+
 export type KeyFiles = readonly [key: string, passphrase: string]
 
 /** The restart of one node. */
@@ -60,8 +65,10 @@ export interface RestartFacts {
     readonly daPolls?: Readonly<Record<string, boolean>>
     /** The new files differ only in whether the nodes poll DA. */
     readonly isOnlyPolling?: true
+    /** The guard has held each new build back on a throwaway cluster. Without this the live cluster tests the build. */
+    readonly isGuardTested?: true
   }
-  /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a trial of the present build. Both are absent in older journals. */
+  /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a test of the present build on the live cluster. Both are absent in older journals. */
   weighRestart: GateEvidence & { readonly daAnswerMs?: number; readonly provesBuild?: true }
   /** `bootId`: of a host that is to reboot. */
   chooseNode: Turn & { readonly bootId?: string }

@@ -6,12 +6,13 @@ import { chooseNode } from './choose-node.ts'
 import { clearUp } from './clear-up.ts'
 import { collectRestartEvidence } from './evidence.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
-import { askedNodes, installFiles } from './install-files.ts'
+import { askedNodes } from './install-files.ts'
 import { findKeyFiles, readNewPassphrase } from './new-passphrase.ts'
 import { amongPresent } from './present.ts'
 import { putOldBack } from './put-old-back.ts'
 import { refuseDisabled } from './reboot.ts'
 import { restartNode } from './restart-node.ts'
+import { installAndTest } from './test-guard.ts'
 import { haltAll, startAll, startOld, swapAll, weighStart } from './together.ts'
 import { seeBack } from './verify-rejoin.ts'
 
@@ -37,11 +38,11 @@ const check: Step<'check', RestartFacts> = {
   },
 }
 
-const shared = { check, layNew: installFiles, weighRestart: collectRestartEvidence, clearUp }
+const shared = { check, layNew: installAndTest, weighRestart: collectRestartEvidence, clearUp }
 
 export const restartSteps = {
   check: amongPresent(check),
-  layNew: amongPresent(installFiles),
+  layNew: amongPresent(installAndTest),
   weighRestart: amongPresent(collectRestartEvidence),
   clearUp: amongPresent(clearUp),
   chooseNode: amongPresent(chooseNode),

@@ -3,12 +3,12 @@
 import { changes, reads, script } from '../../base/command.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { refuseChanged } from '../../check/preflight/starts/changes.ts'
-import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
+import { beforeLeaderLeaves, beforeNewBuild } from '../../cluster/da-turns.ts'
 import { healthyWithin, type RunningCluster, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
 import { highestHead, isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
 import { stopAtOneHeight } from '../../cluster/one-height.ts'
-import { needsProof, proveHold } from '../../cluster/prove-hold.ts'
+import { proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs } from '../../cluster/start.ts'
 import { stopForGood } from '../../cluster/stop.ts'
 import { gapSince } from '../../cluster/turn.ts'
@@ -40,8 +40,9 @@ import {
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { restartMemberClient, seeMemberClient } from './clients.ts'
-import { askedOf, type RestartFacts } from './facts.ts'
+import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
 import { holdNewImages, putInPlace, stoppingOf } from './new-files.ts'
+import { needsLiveTest } from './test-guard.ts'
 import { refusing } from './verify-rejoin.ts'
 
 type Context = StepContext<RestartFacts>
@@ -79,7 +80,9 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   plan: ({ runbook }) => [...holdInWords(runbook), 'stop all members at one height; no reboot starts them'],
   precheck: async (context) => {
     const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })
-    await beforeLeaderLeaves(context, { members: context.nodes, leader })
+    const cluster = { members: context.nodes, leader }
+    if (hasNewBuild(context)) await beforeNewBuild(context, cluster)
+    await beforeLeaderLeaves(context, cluster)
     await refuseChanged(context, context.nodes, 'the same command')
   },
   apply: (context) =>
@@ -229,8 +232,7 @@ export const startAll: Step<'startAll', RestartFacts> = {
     const allVotingMs = context.now() - startedMs
     const gapMs = await gapSince(context, context.source, { noted: fact(context, 'haltAll') }, head)
     const users = await seenUsers(context)
-    const { binary, image } = askedOf(context)
-    if ((binary ?? image) !== undefined && (await needsProof(context, context.source)))
+    if (hasNewBuild(context) && (await needsLiveTest(context, context.source)))
       await proveHold(context, {
         host: context.source,
         pace: cluster.chain,

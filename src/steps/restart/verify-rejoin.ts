@@ -5,7 +5,7 @@ import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
 import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
-import { isProved, needsProof, proveHold } from '../../cluster/prove-hold.ts'
+import { isProved, proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
 import { explainError } from '../../evnode/log/errors.ts'
@@ -24,7 +24,8 @@ import {
 } from '../../step/step.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { seeMemberClient } from './clients.ts'
-import { askedOf, type RestartFacts } from './facts.ts'
+import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
+import { needsLiveTest } from './test-guard.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',
@@ -90,12 +91,11 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
   },
 }
 
-/** The first member with a build tries it against its guard; in an upgrade a quorum still has the old one then. */
+/** A build that no throwaway cluster has tested is tested on its first member. In an upgrade a quorum still has the old one then. */
 async function isUnproved(context: StepContext<RestartFacts>): Promise<boolean> {
   if (context.facts.weighRestart?.provesBuild) return !(await isProved(context, nodeAtTurn(context)))
-  const { binary, image } = askedOf(context)
-  if ((binary ?? image) === undefined || context.facts.seeBack !== undefined) return false
-  return needsProof(context, nodeAtTurn(context))
+  if (!hasNewBuild(context) || context.facts.seeBack !== undefined) return false
+  return needsLiveTest(context, nodeAtTurn(context))
 }
 
 /** With unchanged files, a node that hangs or stays down is restarted. */
