@@ -65,7 +65,7 @@ export function writeShims(
  * rest of the inspection. A program in front of this one may name another release, as a new build.
  */
 const answered = (program: Program) => `if [ -z "\${EVHA_STANDIN_RELEASE:-}" ]; then
-  export EVHA_STANDIN_RELEASE=${quote(process.env['EVHA_STANDIN_RELEASE'] ?? '')}
+  export EVHA_STANDIN_RELEASE=${program.release.name}
   case "$*" in
     version) printf %s ${quote(versionText(program.release))}; exit ;;
     'start --help') printf %s ${quote(usageText('start', program))}; exit ;;

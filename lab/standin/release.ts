@@ -26,8 +26,6 @@ export function releaseIn(env: NodeJS.ProcessEnv): Release {
   const name = env['EVHA_STANDIN_RELEASE'] || usualRelease
   if (!/^v\d+\.\d+\.\d+$/.test(name))
     throw new Error(`EVHA_STANDIN_RELEASE is "${name}", but must name a release such as ${usualRelease}`)
-  // Until evha can stop a sequencer that flushes, only a named release does so.
-  if (!env['EVHA_STANDIN_RELEASE']) return { name, has: (change) => change !== 'flushAtStop' }
   return { name, has: (change) => name.localeCompare(changes[change], 'en', { numeric: true }) >= 0 }
 }
 
