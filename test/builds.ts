@@ -25,8 +25,8 @@ const differences = {
   /** Its Raft requests name their sender in another way than the guard's filter expects. Only the stand-in sends that name. */
   renamesSender: () =>
     `start*) for word; do shift; case $word in *raft_addr=127.0.0.1:*) word=\${word%=*}=localhost:\${word##*:} ;; esac; set -- "$@" "$word"; done ;;`,
-  /** Accepts transactions and answers, but makes no block. */
-  stalls: () => `${starts} set -- "$@" --evnode.node.block_time=1h ;;`,
+  /** Passes its trial. On the chain it accepts transactions and answers, but makes no block. */
+  stalls: () => `*evha-trial*) ;; ${starts} set -- "$@" --evnode.node.block_time=1h ;;`,
 }
 export type Build = keyof typeof differences
 
