@@ -1,16 +1,19 @@
 import { usage } from '../base/errors.ts'
 import { procedures } from '../run/procedures/all.ts'
 import { nearestKey } from '../runbook/nearest-key.ts'
+import { risks } from '../step/risk.ts'
 
 /**
  * The words for `--confirm`: a gate of a procedure; `forward`, which chooses the cluster at the gates of a rollback;
- * `save`, the gate of `init` and `attach` for a home in no volume; and `downgrade`, for hosts that a newer evha has changed.
+ * `save`, the gate of `init` and `attach` for a home in no volume; `downgrade`, for hosts that a newer evha has changed;
+ * and the losses that a gate may ask a script to accept.
  */
 export const confirmable: readonly string[] = [
   ...new Set(procedures.flatMap(({ gates }) => gates)),
   'forward',
   'save',
   'downgrade',
+  ...risks,
 ]
 
 const form = `write it as --confirm GATE=CHAIN_ID, where GATE is one of ${confirmable.join(', ')}`

@@ -64,6 +64,7 @@ const gates = [
   'forward',
   'save',
   'downgrade',
+  'finality',
 ].map((gate) => `${gate}=`)
 const values: readonly Typed[] = [
   { words: ['evha', 'completion', ''], expected: ['bash', 'zsh', 'fish'] },

@@ -12,7 +12,7 @@ export const confirmed: { readonly [K in Goal]: readonly string[] } = {
   'go on elsewhere': ['cutover', 'commit', 'finish'],
   'abort in the window': ['cutover'],
   'abort from there': ['cutover'],
-  'roll back': ['cutover', 'commit', 'rollback'],
+  'roll back': ['cutover', 'commit', 'rollback', 'finality'],
   bootstrap: ['bootstrap'],
   restart: ['restart'],
   drill: ['drill'],

@@ -165,7 +165,7 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
 
   stage('a rollback does what its dry run names', async (lab) => {
     // At this pace the stop may hit a block in flight, as `goesAlone` explains.
-    await asPlanned(lab, 'rollback', ...confirm(lab, 'rollback', 'unseen'))
+    await asPlanned(lab, 'rollback', ...confirm(lab, 'rollback', 'unseen', 'finality'))
     await submitsHead(lab, source)
   })
 })

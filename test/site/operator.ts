@@ -75,15 +75,17 @@ export async function migrates(
  * (docs/rolling-back.md). The operator answers that one question, and the witness shows whether anybody had the block.
  */
 export async function goesAlone(site: Site, line: Line, gate: 'rollback' | 'recover'): Promise<Report> {
+  // A lab has no guard that would heal its leader. The callers judge finality by the blocks.
+  const gates = gate === 'rollback' ? [gate, 'finality'] : [gate]
   const code = gate === 'rollback' ? 5 : 0
-  const ended = await site.evha(...wordsFor(site, line, gate), '--json')
+  const ended = await site.evha(...wordsFor(site, line, ...gates), '--json')
   const report = JSON.parse(ended.stdout) as Report
   const [, signed, stored] =
     /block (\d+) was signed, as the Raft log of \S+ says, but the highest store ends at (\d+)/.exec(
       ended.stderr,
     ) ?? []
   if (report.state === 'gate.unseen' && Number(signed) === Number(stored) + 1)
-    return expectReport(site, code, line, gate, 'unseen')
+    return expectReport(site, code, line, ...gates, 'unseen')
   expect(ended.code, ended.stderr.slice(-3_000)).toBe(code)
   return report
 }

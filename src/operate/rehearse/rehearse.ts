@@ -153,7 +153,7 @@ async function once(
     }
     return users === undefined ? work() : underUsers(users, accepted, seen.users, options.stopNow, work)
   }
-  const confirmed = (...gates: Gate[]): DriveOptions => ({
+  const confirmed = (...gates: (Gate | 'finality')[]): DriveOptions => ({
     ...options,
     confirms: new Map(gates.map((gate) => [gate, runbook.chain])),
     approver: { ask: () => Promise.resolve('later') },
@@ -172,7 +172,9 @@ async function once(
   tell('a failover: the leader is killed')
   seen.failover = await failOver(runbook, seen.run, options)
   tell('the rollback to the single sequencer')
-  await runs('rolledBack', 'the rollback did not finish', () => rollbackRun(seen.run, confirmed('rollback')))
+  await runs('rolledBack', 'the rollback did not finish', () =>
+    rollbackRun(seen.run, confirmed('rollback', 'finality')),
+  )
   seen.rollbackMs = rolledBackAfter(seen.records)
   if (seen.signedTwice.length > 0) throw failed(`heights were signed twice: ${seen.signedTwice.join(', ')}`)
 }

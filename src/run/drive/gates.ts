@@ -4,6 +4,7 @@ import { duration } from '../../base/time-words.ts'
 import type { Approval, Question } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { GateEvidence } from '../../step/facts.ts'
+import type { Risky } from '../../step/risk.ts'
 import type { Host } from '../../step/step.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
@@ -73,7 +74,7 @@ export class Gates {
   async ask(at: AtGate): Promise<Stop | null> {
     // The digest of the evidence shown; if the evidence changes, the approval is void.
     const digest = at.view.context.evidence[at.gate] as string
-    const weighed = at.view.context.facts[at.view.work as string] as GateEvidence
+    const weighed = at.view.context.facts[at.view.work as string] as GateEvidence & Risky
     const incidents = incidentRows(incidentsIn(this.#run.journal.records))
     const { runbook, stateDir } = this.#run
     const rows = weighed.evidence.map(
@@ -96,7 +97,7 @@ export class Gates {
     return null
   }
 
-  async #answer(at: AtGate, { evidence, lost = [], starts }: GateEvidence): Promise<Answered> {
+  async #answer(at: AtGate, { evidence, lost = [], starts, risk }: GateEvidence & Risky): Promise<Answered> {
     const { view, gate, gone } = at
     const { chain } = this.#run.runbook
     const asks = view.asks as Question
@@ -109,7 +110,13 @@ export class Gates {
       this.#options.observer.progress(
         `--confirm ${gate} does not count this time, because files on the hosts have changed; read the changes, then approve again`,
       )
-    const counts = mayConfirm(gate, asks, chain, this.#options) && unnamed.length === 0 && !isChanged
+    const isUnaccepted = risk !== undefined && this.#options.confirms.get(risk.name) !== chain
+    if (isUnaccepted && this.#options.confirms.get(gate) === chain)
+      this.#options.observer.progress(
+        `--confirm ${gate} counts only together with --confirm ${risk.name}=${chain}, because ${risk.says}`,
+      )
+    const counts =
+      mayConfirm(gate, asks, chain, this.#options) && unnamed.length === 0 && !isChanged && !isUnaccepted
     const isConfirmed = () => counts && this.#options.confirms.get(gate) === chain
     const confirmed = isConfirmed()
     if (!confirmed && asks.no?.leads === 'forward' && this.#options.confirms.get('forward') === chain)

@@ -2,9 +2,10 @@
 
 import { expect } from 'vitest'
 import { rateInWords } from '../../../src/evnode/config/block-pace.ts'
+import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'
 import { day } from './days.ts'
-import { after, atStart, fail, type Parts } from './parts.ts'
+import { after, atStart, fail, type Part, type Parts } from './parts.ts'
 
 const migrate = `migrate RUNBOOK ${toFinishGate}`
 const rollback = `rollback ${confirm('rollback')}`
@@ -203,4 +204,25 @@ day('after a rollback the next gates predict by what these hosts have shown', as
   expect(said).toContain(
     `predicted ${rateInWords(pace?.afterMs ?? 0)} as a cluster (measured in an earlier run)`,
   )
+})
+
+day('--confirm rollback alone does not approve a rollback that leaves finality stuck', async (today) => {
+  await today.migrated('at the finish gate')
+  const stuck: Part = (real) => ({
+    verify: (context, measured) => {
+      const rpc: typeof context.rpc = (host) => ({
+        ...context.rpc(host),
+        counter: (key) =>
+          key === counterKeys.included
+            ? Promise.resolve({ kind: 'ok', value: 1 })
+            : context.rpc(host).counter(key),
+      })
+      return real.verify({ ...context, rpc }, measured)
+    },
+  })
+  await today.wait(15_000)
+  const { said } = await today.expectExit(4, `rollback ${confirm('rollback')}`, { weighRollback: stuck })
+  expect(said).toContain(`counts only together with ${confirm('finality')}`)
+  expect(await today.nextBlock()).toBe('the cluster')
+  await today.expectExit(5, `rollback ${confirm('rollback', 'finality')}`, { weighRollback: stuck })
 })

@@ -6,6 +6,7 @@ import { guardFiles } from '../../../host/guard/member-guard.ts'
 import { configOn } from '../../../host/systemd/started-node.ts'
 import { isUnitUp } from '../../../host/systemd/unit-state.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
+import type { Risky } from '../../../step/risk.ts'
 import { orNull, until } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
@@ -39,6 +40,14 @@ async function isOrGetsHealed(context: MigrationContext, leader: Host): Promise<
   return healed === true
 }
 
+const stuckLabel = 'stuck finality'
+
+/** With a leader that is seen to be stuck, the loss is certain. Without a leader it is not known, and the chain is down meanwhile. */
+export const finalityRisk = (rows: GateEvidence['evidence']): Risky =>
+  rows.some(([label]) => label === stuckLabel)
+    ? { risk: { name: 'finality', says: 'no block would become final any more; `evha recover` avoids that' } }
+    : {}
+
 /** What the gate says when evha knows of no store that keeps finality. */
 export async function finalityRows(
   context: MigrationContext,
@@ -57,7 +66,7 @@ export async function finalityRows(
   // With --confirm no gate is printed.
   context.tell(`finality ${risk}`)
   return [
-    ['finality', risk],
+    [leader === undefined ? 'finality' : stuckLabel, risk],
     [
       'to keep it',
       `do not approve, and type \`evha recover RUNBOOK\`. It lets ${name} read DA before it continues alone`,

@@ -6,12 +6,13 @@ import { isAttached, updateLauncher } from '../../../cluster/single/container.ts
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
+import type { Risky } from '../../../step/risk.ts'
 import { done, notYet } from '../../../step/step.ts'
 import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
 import { membersOf } from '../members.ts'
-import { finalityRows } from './finality.ts'
+import { finalityRisk, finalityRows } from './finality.ts'
 import { askStoppedStores, inspectAhead, type Ready } from './ready.ts'
 import { editRows, proveRollback } from './rollback-starts.ts'
 
@@ -45,11 +46,13 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
       }),
     )
     const { single } = measured
-    const gate: MigrationFacts['weighRollback'] = {
+    const accepts = finalityRisk(finality)
+    const gate: MigrationFacts['weighRollback'] & Risky = {
+      ...accepts,
       ...(single === undefined ? {} : { single }),
       atMs: context.now(),
       ...(da === null ? {} : { da }),
-      digest: boundDigest({ ...planFields(context), run: context.run, attempt: context.attempt }),
+      digest: boundDigest({ ...planFields(context), run: context.run, attempt: context.attempt, ...accepts }),
       evidence: [
         ['heads', heads.join(', ')],
         ...[...inTheWay, ...unseen].map(({ what }) => ['not seen', what] as const),
