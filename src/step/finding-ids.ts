@@ -107,6 +107,7 @@ export const findingIds = [
   'forced-inclusion',
   'forced-inclusion-lag',
   'forced-inclusion-waived',
+  'former-member-has-key',
   'full-node-in-docker',
   'full-node-stopped',
   'genesis-of-other-chain',

@@ -71,6 +71,8 @@ export interface StepContext<F = object> extends NodesContext {
   readonly ops: RemoteOps
   /** DA through this host. */
   da(host: Host, options: DaOptions): DaClient
+  /** Does the work on the host of a member, `NAME@HOST:PORT`, that the runbook no longer has; null when no login is known. */
+  onFormerHost?<T>(member: string, work: (host: Host) => Promise<T>): Promise<T | null>
   /** Returns when a majority of the hosts has the whole journal; throws when none accepts it. */
   journalKept(): Promise<void>
   /** Returns when the run's watch has looked at all nodes and at DA once more. */

@@ -35,7 +35,7 @@ export function expectReturned(hosts: Hosts, before: Files): void {
 export function expectRolledBack(hosts: Hosts, before: Files): void {
   expect(changesOf(before, filesOf(hosts))).toEqual({
     ...newOn(hosts.names, () => [permitDropIn, '/var/lib/evha']),
-    ...newOn(hosts.names.slice(1), ofMember),
+    ...newOn(hosts.names.slice(1), (host) => ofMember(host).filter((path) => !path.endsWith('/signer.json'))),
   })
 }
 

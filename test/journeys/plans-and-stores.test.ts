@@ -167,5 +167,8 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
     // At this pace the stop may hit a block in flight, as `goesAlone` explains.
     await asPlanned(lab, 'rollback', ...confirm(lab, 'rollback', 'unseen', 'finality'))
     await submitsHead(lab, source)
+    // node-1 has the operator's own key.
+    const keys = [...filesOf(lab).keys()].filter((path) => path.includes('/config/signer.json'))
+    expect(new Set(keys.map((path) => /node-\d/.exec(path)?.[0]))).toEqual(new Set(['node-1', source]))
   })
 })

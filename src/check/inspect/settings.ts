@@ -1,6 +1,7 @@
 import { reads, script } from '../../base/command.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
 import { changedDaKeys } from '../../chain/da/runbook-route.ts'
+import { formerMemberFindings } from '../../cluster/keys/former-members.ts'
 import { findFiles } from '../../cluster/member/missing-files.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
@@ -83,6 +84,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     hasFullNode(context, host, execution),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
+    formerMemberFindings(context, host),
   ])
   return {
     spec,

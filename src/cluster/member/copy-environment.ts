@@ -8,6 +8,7 @@ import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step/step.ts'
+import { copiedDir } from '../keys/marks.ts'
 import { kmsFilesOf } from './install-container.ts'
 
 /** A file of the unit's environment that the source has and a peer lacks. */
@@ -50,7 +51,7 @@ export async function copyEnvironment(context: StepContext<MemberFacts>, unit: U
         name: path,
         path,
         sha256: peers[0]?.sha256 ?? '',
-        to: (spec) => ({ path, owner, mode, mark: `${copied(spec)}${path}` }),
+        to: (spec) => ({ path, owner, mode, mark: `${copiedDir(spec)}${path}` }),
       },
     )
   }
@@ -73,13 +74,10 @@ export async function copyPassphrase(context: StepContext<MemberFacts>): Promise
       path: pathOn(spec),
       owner: serviceUser(context, spec),
       mode: '600',
-      mark: `${copied(spec)}${pathOn(spec)}`,
+      mark: `${copiedDir(spec)}${pathOn(spec)}`,
     }),
   })
 }
-
-/** Has an empty file for each that evha brought, under its full path. */
-const copied = (spec: NodeSpec) => `${spec.paths.evha}/copied`
 
 export const modeAndOwner = (path: string) =>
   reads(`see mode and owner of ${path}`, ['stat', '-c', '%a %U:%G', '--', path])
@@ -91,6 +89,6 @@ export const removeEnvironment = (spec: NodeSpec) =>
       `if [ ! -d "$1" ]; then exit 0; fi
 find "$1" -type f | while IFS= read -r mark; do rm -f -- "\${mark#"$1"}" "$mark"; done
 rm -rf -- "$1"`,
-      copied(spec),
+      copiedDir(spec),
     ),
   )

@@ -28,6 +28,7 @@ import { sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import type { Host, StepContext } from '../../step/step.ts'
+import { sentMark } from '../keys/marks.ts'
 import { memberUnit } from './member-unit.ts'
 
 type Context = StepContext<MemberFacts>
@@ -82,7 +83,7 @@ async function sendFrom(
       path: pathOn(spec),
       owner: serviceUser(context, spec),
       mode: '600',
-      mark: `${spec.paths.evha}/sent.${name}`,
+      mark: sentMark(spec, name),
     }),
   })
 }

@@ -9,6 +9,7 @@ import { stepContext } from '../state/step-context.ts'
 import { seenWindows } from '../window/seen-windows.ts'
 import type { WindowBudget } from '../window/window-budget.ts'
 import { realWorld } from '../world.ts'
+import { formerHostVisitor } from './former-host.ts'
 import type { ProgressReporter } from './progress-reporter.ts'
 import { chosenAhead } from './turned-by.ts'
 
@@ -47,7 +48,7 @@ export class StepContexts {
     const { run, hosts, others, runLease } = this.#driven
     const { confirms, world = realWorld } = this.#options
     if (view.gate !== null) this.#windows = null
-    return stepContext({
+    const context = stepContext({
       run: run.files.run,
       runbook: run.runbook,
       hosts: [...hosts, ...others],
@@ -67,6 +68,7 @@ export class StepContexts {
       passing: (text) => this.#reporter.passing(text),
       sawHeight: (node, height) => this.#reporter.sawHeight(node, height),
     })
+    return Object.assign(context, { onFormerHost: formerHostVisitor(run, this.#options) })
   }
 
   /** Read before the gate that shows the prediction; later states use the same figures. */

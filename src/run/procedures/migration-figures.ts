@@ -34,7 +34,8 @@ const leftByRollback = ({ seeSingleBlock }: Partial<MigrationFacts>): readonly s
   seeSingleBlock === undefined
     ? []
     : [
-        "every peer keeps its unit, config, data and the chain's key; the unit is stopped, disabled and without a permit, and the next `evha migrate` uses the data again",
+        'every peer keeps its unit, config and data; the unit is stopped, disabled and without a permit, and the next `evha migrate` uses the data again',
+        ...(seeSingleBlock.secrets ?? ["every peer keeps the chain's key"]),
         ...(seeSingleBlock.helpers ?? []),
       ]
 

@@ -97,10 +97,12 @@ export const recover = procedure<RecoverFacts, RecoverStep>({
       retireMembers === undefined
         ? []
         : [
-            ...retireMembers.retired.map(
-              (name) => `${name}: its store and the chain's key; its unit cannot start`,
+            ...retireMembers.retired.map((name) => `${name}: its store; its unit cannot start`),
+            ...(seeSingleBlock?.secrets ?? ["those hosts keep the chain's key"]),
+            ...(weighRecover?.lost ?? []).map(
+              (name) =>
+                `${name}: not fenced; its node starts with its host, and it can still use the chain's key`,
             ),
-            ...(weighRecover?.lost ?? []).map((name) => `${name}: not fenced; its node starts with its host`),
             ...(seeSingleBlock?.helpers ?? []),
           ],
   }),

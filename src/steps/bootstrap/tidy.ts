@@ -1,3 +1,4 @@
+import { markAsMade } from '../../cluster/keys/marks.ts'
 import { claimLeft, endClaim } from '../../host/fence/claim.ts'
 import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { mergeDropIn } from '../../host/fence/permits.ts'
@@ -10,7 +11,7 @@ import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { permitDropInPath, signerPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
-import { done, notYet, type Step } from '../../step/step.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { installRouteAtEnd } from '../../traffic/keep-route.ts'
 import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { BootstrapFacts } from './facts.ts'
@@ -30,6 +31,8 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
       await guardIfPossible(context, host)
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, reloadUnits())
+      const passphrase = fact(context, 'check').makesPassphrase ? (host.spec.passphraseFile ?? '') : ''
+      if (host.spec.kms === undefined) await runOk(context, host, markAsMade(host.spec, passphrase))
       await runOk(
         context,
         host,

@@ -1,5 +1,6 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { keepPresentFiles } from '../../check/preflight/starts/copies.ts'
+import { keyMark } from '../../cluster/keys/marks.ts'
 import { fileNames, signerOfPublicKey } from '../../evnode/home.ts'
 import { readSigner } from '../../evnode/signer.ts'
 import { digests, readDigests } from '../../host/files/files.ts'
@@ -86,16 +87,13 @@ const sendSigner = (context: MigrationContext, peers: readonly Host[], sha256: s
       path: signerPath(spec),
       owner: serviceUser(context, spec),
       mode: '600',
-      mark: copiedMark(spec),
+      mark: keyMark(spec),
     }),
   })
 
-/** Written on a peer before its copy: a key without this mark was there before evha and is not removed. */
-const copiedMark = (spec: NodeSpec) => `${spec.paths.evha}/signer.copied`
-
 /** The names of the peers that hold a copy from evha, complete or not. */
 async function copiedTo(context: MigrationContext): Promise<string[]> {
-  const marked = await onEach(context.peers, (peer) => fileExists(context, peer, copiedMark(peer.spec)))
+  const marked = await onEach(context.peers, (peer) => fileExists(context, peer, keyMark(peer.spec)))
   return context.peers.map((peer) => peer.spec.name).filter((name) => marked[name] === true)
 }
 
@@ -115,7 +113,7 @@ if [ -e "$2" ]; then
   rm -f "$2"
 fi`,
       signerPath(spec),
-      copiedMark(spec),
+      keyMark(spec),
     ),
   )
 }

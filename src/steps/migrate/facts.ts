@@ -189,6 +189,8 @@ export interface MigrationFacts {
     readonly height: number
     readonly standstill?: Downtime
     readonly helpers?: readonly string[]
+    /** Sentences about the secrets that stay on the peers. Absent in a run of a release that removed none. */
+    readonly secrets?: readonly string[]
   } & KeptEdits &
     ClientsBack &
     SeenUsers

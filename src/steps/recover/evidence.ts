@@ -1,6 +1,7 @@
 import { usualDowntime } from '../../chain/downtime.ts'
 import { heightOf } from '../../chain/head.ts'
 import { listTrials, withStarts } from '../../check/preflight/starts/prove.ts'
+import { lastCopyRows } from '../../cluster/keys/remove-copies.ts'
 import { compareClients } from '../../evm/compare-clients.ts'
 import { surveyClients } from '../../evm/mesh/survey.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -67,6 +68,7 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
         ...unlistedRows(unlisted),
         ...lostRows(context, seen, running, mayForkAlone, unlisted.length),
         ...planRows(context, seen),
+        ...lastCopyRows(fact(context, 'check')),
         ...(Object.values(heads).filter((head) => head !== null).length < context.quorum
           ? []
           : [
@@ -166,7 +168,7 @@ function planRows(context: RecoverContext, seen: Survey): Rows {
         ? `${name} alone, from the highest store`
         : 'the node with the highest store, alone; evha writes its name into the runbook as source',
     ],
-    ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
+    ['the others', 'stay stopped; evha moves their Raft directories aside'],
     [
       'without evha',
       'the stopped members do not start by themselves; `evha resume` continues, `evha abort` starts them',

@@ -76,6 +76,8 @@ export interface RecoverFacts extends CopyFacts {
       readonly height: number
       readonly standstill?: Downtime
       readonly helpers?: readonly string[]
+      /** Sentences about the secrets that stay on the others. Absent in a run of a release that removed none. */
+      readonly secrets?: readonly string[]
     }
   startAgain: { readonly started: readonly string[] } & KeptEdits
 }

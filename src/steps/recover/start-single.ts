@@ -1,6 +1,7 @@
 import { downtimeAfter } from '../../chain/downtime.ts'
 import { heightOf } from '../../chain/head.ts'
 import { keepPresentFiles } from '../../check/preflight/starts/copies.ts'
+import { removeKeyCopiesOn } from '../../cluster/keys/remove-copies.ts'
 import { helpersLeft } from '../../cluster/member/helpers.ts'
 import { dropInFor } from '../../cluster/member/install-base.ts'
 import { leaveRaft } from '../../cluster/member/own-config.ts'
@@ -84,7 +85,10 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
 
 export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
   name: 'seeSingleBlock',
-  plan: () => ["wait for a new block, and route users' requests to the sequencer"],
+  plan: () => [
+    "wait for a new block, and route users' requests to the sequencer",
+    'remove the copies of key and passphrase that evha made on the other hosts',
+  ],
   apply: async (context) => {
     const source = sequencerOf(context)
     const { lost } = fact(context, 'weighRecover')
@@ -103,10 +107,12 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
       fencedIn(context).filter((host) => host !== source),
       heights,
     )
+    const leavers = nodes.filter((host) => host !== source)
+    const secrets = await removeKeyCopiesOn(context, leavers, source, fact(context, 'check'))
     const edits = await endRestoring(context, nodes, 'remove')
     const isMoved = source !== context.source && context.runbook.traffic.route === null
     const moved = `transactions must go to ${source.spec.name} (${source.spec.address}) now, and full nodes need it as a peer`
-    return { ...route, ...edits, notes: [...(route.notes ?? []), ...(isMoved ? [moved] : [])] }
+    return { ...route, ...edits, secrets, notes: [...(route.notes ?? []), ...(isMoved ? [moved] : [])] }
   },
   verify: async (context, measured) => {
     const host = sequencerOf(context)

@@ -13,6 +13,7 @@ import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { keepRoute, routeNote, routeRows } from '../../traffic/keep-route.ts'
 import { keepPortsLimited } from '../../traffic/member-ports.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { leavers } from './leavers.ts'
 import { stageListsAgain } from './stage-members.ts'
 import { hostsThat } from './switch/sides.ts'
 
@@ -54,6 +55,8 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
       fact(context, 'check'),
     )
     const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })
+    const hasKey = fact(context, 'check').kms === undefined && leavers(context).length > 0
+    const losesKey = hasKey ? "; evha deletes its copies of the chain's key there" : ''
     const gate: ReplaceFacts['weighReplace'] = {
       routeStays: routeNote(context),
       digest: boundDigest({
@@ -65,7 +68,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
         ['stay', `${stays.join(', ')}; ${leadsInWords(leader)}, block ${head}`],
         ['join', comes.length === 0 ? 'none' : comes.join(', ')],
         ...(comes.length === 0 ? [] : await copiedImageRows(context, context.source)),
-        ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
+        ['leave', leaves.length === 0 ? 'none' : `${leaves.join(', ')}${losesKey}`],
         ...Object.entries(moved).map(([name, old]) => ['moves', `${name} has the host of ${old}`] as const),
         [
           'the chain',

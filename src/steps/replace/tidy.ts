@@ -14,6 +14,7 @@ import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { retireLeavers } from './leavers.ts'
 import { nextDir, switchFiles } from './next.ts'
 import { hostsThat } from './switch/sides.ts'
 
@@ -22,6 +23,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
   withoutLost: 'any',
   plan: () => [
     'remove the dead-man switches and the files that only the replacement needed; write the permit of each new node into its unit',
+    'on each former member that answers: fence its node, and remove the copies of key and passphrase that evha made',
   ],
   apply: async (context) => {
     await onEach(hostsThat(context, 'stays'), async (host) => {
@@ -45,9 +47,10 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
       )
       await runOk(context, host, reloadUnits())
     })
+    const leftBehind = await retireLeavers(context)
     const edits = await endRestoring(context, hostsThat(context, 'stays'), 'remove')
     await endClaim(context)
-    return edits
+    return { ...edits, leftBehind }
   },
   verify: async (context, measured) => {
     for (const host of hostsThat(context, 'comes'))
@@ -55,8 +58,8 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
         return notYet(`${host.spec.name}: the drop-in is still there`)
     const claimed = await claimLeft(context)
     if (claimed !== null) return notYet(claimed)
-    const { leaves, kms, moved = {} } = fact(context, 'check')
-    const gone = leaves.filter((one) => !Object.values(moved).includes(one))
+    if (measured?.leftBehind === undefined) return notYet('the former members may still have the key')
+    const { moved = {} } = fact(context, 'check')
     return done({
       ...measured,
       leftBehind: [
@@ -64,10 +67,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
           ([name, old]) =>
             `${name} runs with the files of ${old}, so keep them; give its new address to the full nodes that dial it`,
         ),
-        ...gone.map(
-          (one) =>
-            `${one} is no longer a member: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'revoke its access to the KMS'}`,
-        ),
+        ...measured.leftBehind,
         ...(await helpersLeft(context, hostsThat(context, 'comes'))),
       ],
     })

@@ -2,12 +2,13 @@ import { EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { listTrials, withStarts } from '../../../check/preflight/starts/prove.ts'
+import { lastCopyRows } from '../../../cluster/keys/remove-copies.ts'
 import { isAttached, updateLauncher } from '../../../cluster/single/container.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
 import type { Risky } from '../../../step/risk.ts'
-import { done, notYet } from '../../../step/step.ts'
+import { done, fact, notYet } from '../../../step/step.ts'
 import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
@@ -63,6 +64,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
         ['sequencer', `${name} alone, from the store with the highest height that may have been signed`],
         ...(ready.needsSpare ? [['container', spareInWords] as const] : []),
         ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
+        ...lastCopyRows(fact(context, 'check')),
         ...editRows(single),
       ],
     }

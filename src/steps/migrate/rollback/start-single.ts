@@ -1,5 +1,6 @@
 import { rethrowUnless } from '../../../base/errors.ts'
 import { downtimeAfter } from '../../../chain/downtime.ts'
+import { removeKeyCopiesOn } from '../../../cluster/keys/remove-copies.ts'
 import { helpersLeft } from '../../../cluster/member/helpers.ts'
 import { dropInFor } from '../../../cluster/member/install-base.ts'
 import { endWaitingContainer } from '../../../cluster/member/install-container.ts'
@@ -88,7 +89,10 @@ async function restorePeerFiles(context: MigrationContext, peer: Host): Promise<
 
 export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
   name: 'seeSingleBlock',
-  plan: ({ source }) => [`wait for a new block of ${source.spec.name}`],
+  plan: ({ source }) => [
+    `wait for a new block of ${source.spec.name}`,
+    'remove the copies of key and passphrase that evha made on the other hosts',
+  ],
   apply: async (context) => {
     // With its permit and an enabled unit, the node needs no dead-man any more.
     await runOk(context, context.source, endDeadMan(context.source.spec))
@@ -109,8 +113,9 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
     await Promise.all(context.peers.map((peer) => restorePeerFiles(context, peer)))
     await fitRetiredClients(context, context.peers, fact(context, 'rankStores').heights)
+    const secrets = await removeKeyCopiesOn(context, context.peers, context.source, fact(context, 'check'))
     await endClaim(context)
-    return { ...block, ...(await endRestoring(context, context.nodes, 'remove')) }
+    return { ...block, secrets, ...(await endRestoring(context, context.nodes, 'remove')) }
   },
   verify: async (context, measured) => {
     const claimed = await claimLeft(context)

@@ -1,0 +1,194 @@
+// A host that has left the cluster needs neither the chain's key nor its passphrase.
+import { changes, reads, script } from '../../base/command.ts'
+import { rethrowIfStopped } from '../../base/errors.ts'
+import { signerFile } from '../../evnode/config/effective.ts'
+import { fileNames } from '../../evnode/home.ts'
+import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { containerFiles } from '../../host/container/launcher.ts'
+import { asideSuffix } from '../../host/fence/key-aside.ts'
+import { remove } from '../../host/files/files.ts'
+import { guardFiles } from '../../host/guard/member-guard.ts'
+import { passphraseFileOf } from '../../host/service-user.ts'
+import {
+  absent,
+  copyDirs,
+  digestIn,
+  editedIn,
+  listStartFiles,
+  versionIn,
+} from '../../host/start-files/start-files.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { signerPath } from '../../host/systemd/unit-files.ts'
+import { orNull, runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { sharersOf } from '../member/version/shared-files.ts'
+import { copiedDir, keyMark, sentMark } from './marks.ts'
+
+/** What the run's first inspection has found out about the signer. */
+export interface Signing {
+  readonly passphraseFile: string
+  readonly kms?: string
+}
+
+/** The row of a gate after which only the sequencer has the key; none with a KMS. */
+export const lastCopyRows = ({ kms }: Pick<Signing, 'kms'>): (readonly [string, string])[] =>
+  kms === undefined
+    ? [['the key', 'only the sequencer keeps it, so a later `recover` needs a backup']]
+    : []
+
+/** The same as `removeKeyCopies` for several hosts. A failure is a warning among the sentences, because the chain runs again. */
+export async function removeKeyCopiesOn(
+  context: CommonContext,
+  leavers: readonly Host[],
+  keeper: Host,
+  signing: Signing,
+): Promise<string[]> {
+  const left = leavers.map((host) =>
+    removeKeyCopies(context, host, keeper, signing).catch((thrown: unknown) => {
+      rethrowIfStopped(thrown, context.signal)
+      const warning = `${host.spec.name} may still have ${secretsOf(host, signing)}. evha could not remove that: ${thrown.message}`
+      context.tell(warning)
+      return [warning]
+    }),
+  )
+  return (await Promise.all(left)).flat()
+}
+
+/** What the operator must delete or revoke on a host where evha could not. */
+export function secretsOf({ spec }: Pick<Host, 'spec'>, { passphraseFile, kms }: Signing): string {
+  if (kms !== undefined) return 'access to the KMS'
+  const passphrase = passphraseFileOf(spec, passphraseFile)
+  return `the chain's key ${signerPath(spec)}${passphrase === '' ? '' : ` and its passphrase ${passphrase}`}`
+}
+
+/**
+ * Removes the copies of key and passphrase that evha has made on `leaver`, and returns sentences about the secrets that stay.
+ * The node of `keeper` signs for the chain. Safe to repeat. Call it before the run forgets the files that have passed their trial.
+ */
+export async function removeKeyCopies(
+  context: CommonContext,
+  leaver: Host,
+  keeper: Host,
+  signing: Signing,
+): Promise<string[]> {
+  const { spec } = leaver
+  const inMemory = [copyDirs(spec).secrets, `${guardFiles(spec).volatile}/good`]
+  await runOk(context, leaver, remove('remove the copies of secrets in memory', inMemory))
+  if (signing.kms !== undefined) return [`${spec.name}: revoke its access to the KMS`]
+  const passphrase = passphraseFileOf(spec, signing.passphraseFile)
+  const { made, own, marks } = await findCopies(context, leaver, passphrase)
+  const named = (paths: readonly string[], why: string) =>
+    paths.length === 0 ? [] : [`${spec.name}: ${paths.join(', ')}: ${why}`]
+  const stay = [
+    ...named(own, 'key or passphrase that evha leaves to you; delete what you do not need'),
+    ...named(await otherSecrets(context, leaver, passphrase), 'copies that may hold secrets'),
+  ]
+  // A dry run has started no node that would show that its key opens.
+  if (made.length > 0 && !context.dryRun && !(await keyOpens(context, keeper, leaver, passphrase))) {
+    const why = `kept, because key or passphrase of ${keeper.spec.name} have changed since their trial. Delete these once that node has started with them`
+    return [...named(made, why), ...stay]
+  }
+  if (made.length > 0) await runOk(context, leaver, removeFiles(made))
+  if (marks.length > 0) await runOk(context, leaver, remove('forget the copies of the key', marks))
+  return stay
+}
+
+/** Without a trial that has passed with the keeper's files, it is enough that the leaver's files are no better. */
+async function keyOpens(
+  context: CommonContext,
+  keeper: Host,
+  leaver: Host,
+  leaversPassphrase: string,
+): Promise<boolean> {
+  const files = await readNodeFiles(context, keeper)
+  const kept = [signerFile(files), passphraseFileIn(nodeCommand(files.unit))].filter(Boolean)
+  const listing = await listStartFiles(context, keeper, kept)
+  if (kept.some((path) => versionIn(listing, path) === absent)) return false
+  if (listing.gate !== '' && !editedIn(listing).some((path) => kept.includes(path))) return true
+  const copies = [signerPath(leaver.spec), leaversPassphrase].filter(Boolean)
+  const theirs = await listStartFiles(context, leaver, copies)
+  return copies.every(
+    (path, k) =>
+      versionIn(theirs, path) === absent ||
+      digestIn(versionIn(theirs, path)) === digestIn(versionIn(listing, kept[k] ?? '')),
+  )
+}
+
+interface Copies {
+  /** The files that evha has written. */
+  readonly made: readonly string[]
+  readonly own: readonly string[]
+  /** The marks of `made`. */
+  readonly marks: readonly string[]
+}
+
+/** Whoever has brought the file, evha has written these versions beside it. */
+const writtenByEvha = /^\.evha-(new|old)(\.part)?$/
+/** The file itself, also under the names that the fence and a repair give it. */
+const isRenamed = (suffix: string) => ['', asideSuffix].includes(suffix) || /^\.damaged-[\w.-]+$/.test(suffix)
+
+async function findCopies(context: CommonContext, host: Host, passphrase: string): Promise<Copies> {
+  const { spec } = host
+  // A former sequencer may have read its key from another place.
+  const live = await orNull(context, async () => signerFile(await readNodeFiles(context, host)))
+  // A node of another chain may have come to use the same passphrase file.
+  const isShared = passphrase !== '' && (await sharersOf(context, host, passphrase)) !== ''
+  const marksOf = new Map([
+    [live ?? signerPath(spec), []],
+    [signerPath(spec), [keyMark(spec), sentMark(spec, fileNames.signer)]],
+    [passphrase, isShared ? [] : [`${copiedDir(spec)}${passphrase}`]],
+  ])
+  marksOf.delete('')
+  const all = [...marksOf].flatMap(([path, marks]) => [path, ...marks])
+  const present = (await runOk(context, host, listVersions(all))).split('\n')
+  const files = [...marksOf].flatMap(([path, marks]) => {
+    const isMarked = marks.some((mark) => present.includes(mark))
+    return present
+      .filter((file) => file === path || file.startsWith(`${path}.`))
+      .map((file) => {
+        const suffix = file.slice(path.length)
+        return { file, isMade: writtenByEvha.test(suffix) || (isMarked && isRenamed(suffix)) }
+      })
+  })
+  return {
+    made: files.flatMap(({ file, isMade }) => (isMade ? file : [])),
+    own: files.flatMap(({ file, isMade }) => (isMade ? [] : file)),
+    marks: [...marksOf.values()].flat().filter((mark) => present.includes(mark)),
+  }
+}
+
+const listVersions = (paths: readonly string[]) =>
+  reads(
+    'look for copies of key and passphrase',
+    script(
+      `for path in "$@"; do
+  for file in "$path" "$path".*; do if [ -f "$file" ]; then printf '%s\\n' "$file"; fi; done
+done`,
+      ...paths,
+    ),
+  )
+
+const removeFiles = (paths: readonly string[]) =>
+  changes(
+    'remove the copies of key and passphrase that evha made',
+    script(
+`. no-links.sh
+for path in "$@"; do pin "$path"; rm -f -- "$pinned"; sync "\${pinned%/*}"; done`, ...paths),
+  )
+
+/** The environment files that evha has brought, and a container's variables. The operator may have edited those. */
+async function otherSecrets(context: CommonContext, host: Host, passphrase: string): Promise<string[]> {
+  const marks = copiedDir(host.spec)
+  const list = script(
+    `if [ -d "$1" ]; then find "$1" -type f; fi
+if [ -f "$2" ] && [ "$(stat -c %a -- "$2")" = 600 ]; then printf '%s\\n' "$1$2"; fi`,
+    marks,
+    containerFiles(containerDir(host.spec)).compose,
+  )
+  const printed = await runOk(context, host, reads('list the other copies that may hold secrets', list))
+  return printed
+    .split('\n')
+    .map((mark) => mark.slice(marks.length))
+    .filter((path) => path !== '' && path !== passphrase)
+}
