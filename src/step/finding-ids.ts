@@ -99,6 +99,7 @@ export const findingIds = [
   'environment-differs',
   'environment-missing',
   'environment-pattern',
+  'environment-writable',
   'evha-outdated',
   'fee-recipient',
   'fence-missing',

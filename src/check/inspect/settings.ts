@@ -28,6 +28,7 @@ import { type Finding, warns } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { type Measured, measure } from '../measured.ts'
+import { writableEnvironment } from '../preflight/as-member/writable-environment.ts'
 import type { MemberSettings, Upkeep } from '../snapshot.ts'
 import { hasFullNode } from './full-node.ts'
 
@@ -85,6 +86,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
     formerMemberFindings(context, host),
+    writableEnvironment(context, host, files.unit),
   ])
   return {
     spec,

@@ -5,6 +5,7 @@ import { digests, readDigests } from '../../host/files/files.ts'
 import { blocks, type Finding, warns } from '../../step/finding.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { Host, StepContext } from '../../step/step.ts'
+import { writableEnvironment } from './as-member/writable-environment.ts'
 
 /** What the live unit's environment files mean for the cluster. */
 export interface EnvironmentInspection {
@@ -34,7 +35,8 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
       ),
     )
   const plain = files.filter((file) => !isUnclear(file))
-  if (plain.length === 0) return { names: [], findings: unclear }
+  const writable = (await Promise.all(nodes.map((host) => writableEnvironment(context, host, unit)))).flat()
+  if (plain.length === 0) return { names: [], findings: [...unclear, ...writable] }
   const paths = plain.map(({ path }) => path)
   const names = await runOk(context, source, environmentNames(paths))
   const found = await onEach(nodes, async (host) => readDigests(await runOk(context, host, digests(paths))))
@@ -48,7 +50,7 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
       ),
     ),
   ]
-  return { names: names.split('\n').filter(Boolean), findings: [...unclear, ...findings] }
+  return { names: names.split('\n').filter(Boolean), findings: [...unclear, ...findings, ...writable] }
 }
 
 const missing = ({ spec }: Host, path: string) =>

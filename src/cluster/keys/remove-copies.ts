@@ -33,9 +33,7 @@ export interface Signing {
 
 /** The row of a gate after which only the sequencer has the key; none with a KMS. */
 export const lastCopyRows = ({ kms }: Pick<Signing, 'kms'>): (readonly [string, string])[] =>
-  kms === undefined
-    ? [['the key', 'only the sequencer keeps it, so a later `recover` needs a backup']]
-    : []
+  kms === undefined ? [['the key', 'only the sequencer keeps it, so a later `recover` needs a backup']] : []
 
 /** The same as `removeKeyCopies` for several hosts. A failure is a warning among the sentences, because the chain runs again. */
 export async function removeKeyCopiesOn(
@@ -173,8 +171,10 @@ const removeFiles = (paths: readonly string[]) =>
   changes(
     'remove the copies of key and passphrase that evha made',
     script(
-`. no-links.sh
-for path in "$@"; do pin "$path"; rm -f -- "$pinned"; sync "\${pinned%/*}"; done`, ...paths),
+      `. no-links.sh
+for path in "$@"; do pin "$path"; rm -f -- "$pinned"; sync "\${pinned%/*}"; done`,
+      ...paths,
+    ),
   )
 
 /** The environment files that evha has brought, and a container's variables. The operator may have edited those. */

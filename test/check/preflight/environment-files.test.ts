@@ -53,5 +53,6 @@ test('a pattern blocks; a unit without environment files asks no host', async ()
   const pattern = await inspectEnvironment(context, unitWith('EnvironmentFile=/env/*.conf'))
   expect(pattern.findings).toMatchObject([{ level: 'blocks', host: 'node-1' }])
   const none = { names: [], findings: [] }
-  expect(await inspectEnvironment({} as StepContext, unitWith('ExecStart=/x'))).toEqual(none)
+  const unasked = { nodes: context.nodes.map(({ spec }) => ({ spec })) } as unknown as StepContext
+  expect(await inspectEnvironment(unasked, unitWith('ExecStart=/x'))).toEqual(none)
 })

@@ -214,3 +214,14 @@ day('an abort of a halt keeps the edit of a file that it replaces', async (today
   expect(textOn(today, `${config}.evha-edited`)).toContain('# in the halt')
   expect(await today.nextBlock()).toBe('the cluster')
 })
+
+day('a file of variables that others can write blocks a migration, and a cluster', async (today) => {
+  withEnvironment(today.sim.source)
+  for (const isCluster of [false, true]) {
+    await today.runOnHost('node-1', `chmod 666 ${environmentFile}`)
+    const blockers = [{ id: 'environment-writable', host: 'node-1' }]
+    expect(await today.check(3)).toMatchObject({ isCluster, blockers })
+    await today.runOnHost('node-1', `chmod 600 ${environmentFile}`)
+    if (!isCluster) await today.migrated()
+  }
+})
