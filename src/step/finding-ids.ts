@@ -65,6 +65,7 @@ export const findingIds = [
   'cosmos-chain',
   'da-blobs-lost',
   'da-catching-up',
+  'da-certificate-expires',
   'da-contradicts',
   'da-differs',
   'da-ends-subscriptions',

@@ -10,6 +10,7 @@ import type { Host } from '../../step/step.ts'
 import { askDa, type DaAnswers, type Submitter } from './answers.ts'
 import {
   cannotSubmit,
+  certificateFindings,
   daHostPort,
   frozenFindings,
   fundFindings,
@@ -56,11 +57,14 @@ export async function inspectAccess(
 export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
   const { spec, route, head, submit } = answers
   const token = tokenFindings(answers, change(spec))
+  const certificate = certificateFindings(answers)
+  if (isUntrusted(head) && certificate[0]?.level === 'blocks') return certificate
   if (head.kind !== 'ok')
     return isDenied(head) && token[0]?.id === 'da-token-expired' ? token : [unread(answers, head, change)]
   return [
     ...(submit.kind === 'ok' ? [] : [unwritten(spec, route, submit, change)]),
     ...token,
+    ...certificate,
     ...(answers.endsSubscriptions === true ? [unfollowed(answers)] : []),
     ...(answers.endsSubscriptions === null
       ? [

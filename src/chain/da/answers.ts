@@ -7,6 +7,7 @@ import type { Answer } from '../../evnode/rpc/rpc.ts'
 import { whyNoLink } from '../../host/links.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
+import { certificateEndsMs } from './certificate-end.ts'
 import type { Limit } from './request-limit.ts'
 import { type DaContext, daBy } from './route.ts'
 
@@ -27,6 +28,8 @@ export interface DaAnswers {
   readonly atMs: number
   /** null without a token. */
   readonly token: { readonly endsMs: number | null } | null
+  /** Absent without TLS. */
+  readonly certificateEndsMs?: number
   readonly head: Answer<number>
   /** The time of one answer, with the way through SSH; 0 without an answer. */
   readonly answerMs: number
@@ -84,7 +87,10 @@ async function askOnce(
     da.account(),
     ...accounts.map(async (account) => ({ account, balance: await da.balance(account) })),
   ])
+  // A port that gives no answer has no certificate to show.
+  const endsMs = head.kind === 'timeout' ? null : await certificateEndsMs(context, host, daAddress)
   return {
+    ...(endsMs === null ? {} : { certificateEndsMs: endsMs }),
     spec: host.spec,
     route: { daAddress, daSigningAddresses, daTimeoutMs },
     atMs: context.now(),

@@ -1,5 +1,5 @@
 // What a DA node that answers today will not do tomorrow: its token ends, its funds run out, its chain stands.
-import { dayMs, duration, hourMs } from '../../base/time-words.ts'
+import { dayMs, duration, hourMs, time } from '../../base/time-words.ts'
 import { feeMin, headerFeesADay } from '../../evnode/celestia.ts'
 import { daTarget, hasNoConsensus, wordsOf } from '../../evnode/da.ts'
 import { hostPort } from '../../runbook/address.ts'
@@ -14,7 +14,7 @@ export function daHostPort({ daAddress }: { readonly daAddress: string }): strin
   return hostPort(host, port)
 }
 
-/** evha warns this long before a token or the funds end, and blocks in their last hour. */
+/** evha warns this long before a token, a certificate or the funds end. */
 const warnsMs = 7 * dayMs
 
 export const daysInWords = (ms: number): string =>
@@ -42,6 +42,32 @@ export function tokenFindings({ spec, route, token, atMs }: DaAnswers, change: s
       cure,
       seen,
     ),
+  ]
+}
+
+export function certificateFindings({ spec, route, atMs, certificateEndsMs: endsMs }: DaAnswers): Finding[] {
+  if (endsMs === undefined || endsMs - atMs > warnsMs) return []
+  const own = `the certificate of DA on ${daHostPort(route)}`
+  const cure = 'renew it on that DA node, or on the proxy in front of it'
+  const seen = `a handshake from that host: it is valid until ${time(new Date(endsMs).toISOString())}`
+  return [
+    endsMs <= atMs
+      ? blocks(
+          'da-unreachable',
+          spec.name,
+          `${own} expired ${daysInWords(atMs - endsMs)} ago`,
+          cannotSubmit,
+          cure,
+          seen,
+        )
+      : warns(
+          'da-certificate-expires',
+          spec.name,
+          `${own} expires in ${daysInWords(endsMs - atMs)}`,
+          'after that no block reaches DA',
+          cure,
+          seen,
+        ),
   ]
 }
 

@@ -1,0 +1,35 @@
+import { once } from 'node:events'
+import { type AddressInfo, connect } from 'node:net'
+import { createServer } from 'node:tls'
+import { expect, onTestFinished, test } from 'vitest'
+import { dayMs } from '../../../src/base/time-words.ts'
+import { certificateEndsMs } from '../../../src/chain/da/certificate-end.ts'
+import { certificateFindings } from '../../../src/chain/da/outlook.ts'
+import { known } from '../../../src/check/measured.ts'
+import type { CommonContext, Host } from '../../../src/step/step.ts'
+import { snapshotWith } from '../../check/snapshot.ts'
+import { selfSigned } from '../../self-signed.ts'
+
+test('the end of a certificate is read from the handshake, whoever has signed it', async () => {
+  const server = createServer(selfSigned('127.0.0.1')).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const host = { remote: { tunnel: async () => connect(port, '127.0.0.1') } } as unknown as Host
+  const context = { signal: new AbortController().signal } as CommonContext
+  expect(await certificateEndsMs(context, host, `https://127.0.0.1:${port}`)).toBe(
+    Date.parse('2049-12-31T23:59:59Z'),
+  )
+  expect(await certificateEndsMs(context, host, `http://127.0.0.1:${port}`)).toBeNull()
+})
+
+test.each([
+  [8, []],
+  [6, [{ id: 'da-certificate-expires', level: 'warns' }]],
+  [-3, [{ id: 'da-unreachable', level: 'blocks', what: expect.stringContaining('expired 3 days ago') }]],
+])('a certificate that ends in %i days', (days, findings) => {
+  const answers = known(snapshotWith().nodes[0]?.da ?? expect.fail())
+  expect(certificateFindings({ ...answers, certificateEndsMs: answers.atMs + days * dayMs })).toMatchObject(
+    findings,
+  )
+})
