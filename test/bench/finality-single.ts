@@ -1,6 +1,9 @@
 // Stops of a single sequencer while its data reaches DA later than its headers.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
+import type { RehearsalRecord } from '../../src/run/state/rehearsal-record.ts'
+import { addressOf } from '../hosts/hosts.ts'
 import { headOf, makesBlocks } from '../site/blocks.ts'
 import {
   check,
@@ -13,16 +16,19 @@ import {
 } from '../site/operator.ts'
 import { runOnHost, until } from '../site/site.ts'
 import { stops } from './finality-planned.ts'
-import { dataLateMs, type Scene } from './finality-scene.ts'
+import { dataLateMs, Miss, type Scene } from './finality-scene.ts'
 
 const sequencer = ['node-1']
 
 /** Only marks that the node has not saved keep its finality then. */
-const headersAreAhead = ({ da }: Scene) =>
-  until('headers on DA whose data is still under way', async () => {
-    const [landed, inFlight] = await Promise.all([da.landed(), da.inFlight()])
-    const headers = landed.filter(({ item }) => item === 'header').flatMap(({ heights }) => heights)
-    return inFlight.find(({ item, heights }) => item === 'data' && headers.includes(heights[0] ?? 0))
+const headersAreAhead = ({ da, hosts }: Scene) =>
+  until('submitted headers whose data is still under way', async () => {
+    const headers = await hosts.rpcOf('node-1').counter(counterKeys.submitted)
+    const submitted = headers.kind === 'ok' ? headers.value : 0
+    return (await da.inFlight()).find(
+      ({ item, heights: [first = 0], dueMs }) =>
+        item === 'data' && first <= submitted && dueMs > Date.now() + 3_000,
+    )
   })
 
 /** Attempts that go back: by `abort` from three places in the window, and by the dead-man switch. */
@@ -77,4 +83,13 @@ export async function healCrashed(scene: Scene): Promise<void> {
   await scene.newRepeats()
   const typed = cure
   await stops(scene, 'cure', sequencer, () => expectExit(hosts, 0, typed, 'restart'), false)
+}
+
+/** The host of DA is the spare one. The rehearsal has its own DA, and its own transactions. */
+export async function rehearse({ hosts }: Scene): Promise<void> {
+  const { stdout } = await expectExit(hosts, 0, `rehearse RUNBOOK --on root@${addressOf('da')} --json`)
+  const { gap, users, signedTwice } = JSON.parse(stdout) as RehearsalRecord
+  process.stdout.write(`${JSON.stringify({ name: 'rehearsal', gapMs: gap?.p50Ms, users, signedTwice })}\n`)
+  if (users === undefined || users.lost > 0)
+    throw new Miss('rehearsal: transactions were lost, or none was sent')
 }

@@ -18,7 +18,7 @@ import { killBesideLateDa } from './finality-late.ts'
 import { changeLeaders, thereAndBackAndThere } from './finality-planned.ts'
 import { restoreBesideLaggingDa } from './finality-restore.ts'
 import { Miss, Scene } from './finality-scene.ts'
-import { goBack, healCrashed, migrateAgainAndAgain } from './finality-single.ts'
+import { goBack, healCrashed, migrateAgainAndAgain, rehearse } from './finality-single.ts'
 import { healStuck, strikeUntilStuck } from './finality-stuck.ts'
 import { layFullNode } from './full-node.ts'
 
@@ -29,6 +29,7 @@ const { values } = parseArgs({
     planned: { type: 'string' },
     returns: { type: 'string' },
     migrations: { type: 'string' },
+    rehearsal: { type: 'boolean', default: false },
     crashed: { type: 'boolean', default: false },
     reboots: { type: 'string' },
     accounts: { type: 'boolean', default: false },
@@ -44,7 +45,19 @@ const { values } = parseArgs({
 })
 for (const name of ['faults', 'late', 'planned', 'reboots', 'returns', 'migrations', 'seed'] as const)
   if (!/^\d+$/.test(values[name] ?? '0')) throw new Error(`--${name} is a whole number`)
-const { late, planned, reboots, returns, migrations, crashed, accounts, restore, stuck, on: keptDir } = values
+const {
+  late,
+  planned,
+  reboots,
+  returns,
+  migrations,
+  crashed,
+  rehearsal,
+  accounts,
+  restore,
+  stuck,
+  on: keptDir,
+} = values
 const hasPart =
   (planned ?? late ?? reboots ?? returns ?? migrations) !== undefined ||
   crashed ||
@@ -102,6 +115,7 @@ try {
   if (returns !== undefined) await part(main, { work: (scene) => goBack(scene, Number(returns)) })
   if (migrations !== undefined)
     await part(main, { work: (scene) => migrateAgainAndAgain(scene, Number(migrations)) })
+  if (rehearsal) await part(main, { work: rehearse })
   if (crashed) await part(main, { work: healCrashed })
   if (reboots !== undefined)
     await part(main, { beforeUsers, work: (scene) => rebootLeaders(scene, Number(reboots)) })
