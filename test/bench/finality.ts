@@ -61,6 +61,7 @@ const {
 const hasPart =
   (planned ?? late ?? reboots ?? returns ?? migrations) !== undefined ||
   crashed ||
+  rehearsal ||
   accounts ||
   restore ||
   stuck

@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
 import { evhaRelease } from '../../base/release.ts'
+import { lastWordsIn } from '../../evnode/log/last-words.ts'
+import { lastLogOf } from '../../host/systemd/systemd.ts'
 import { whoDrives } from '../../host/who.ts'
 import { markPutAway } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
@@ -24,8 +26,10 @@ import {
 } from '../../run/state/rehearsal-record.ts'
 import { ofNoRun, stepContext } from '../../run/state/step-context.ts'
 import { subjectOf } from '../../run/state/subject.ts'
+import { withoutRun } from '../../run/state/without-run.ts'
 import { replayPacesIn, windowsIn } from '../../run/window/seen-windows.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
+import { runOk } from '../../step/run-command.ts'
 import type { MigrationFacts, MigrationSteps } from '../../steps/migrate/facts.ts'
 import { killLeader, type RehearsedFailover } from '../../steps/migrate/rehearse/failover.ts'
 import { steps as realSteps } from '../../steps/migrate/steps.ts'
@@ -99,6 +103,7 @@ export async function rehearse(
     } catch (thrown) {
       failure = failureOf(thrown).message
       if (stage.staysAfterFailure) break
+      failure += await lastWordsOfSequencer(one.runbook, options)
       await stage.down().catch((again: unknown) => {
         failure += `; ${failureOf(again).message}`
       })
@@ -107,6 +112,19 @@ export async function rehearse(
   }
   return recordOf(stage.on, seen, failure)
 }
+
+/** The clean-up removes the nodes before the operator can look. '' without a node, or after an interruption. */
+async function lastWordsOfSequencer(path: string, { passphraseOf, stopNow }: DriveOptions): Promise<string> {
+  if (path === '' || stopNow.aborted) return ''
+  return withoutRun(loadRunbook(path), { ask: passphraseOf, signal: stopNow }, async (context) => {
+    const { source } = context
+    const log = await runOk(context, source, lastLogOf(source.spec.unit, lastLogLines))
+    return `. Of ${source.spec.name}, ${lastWordsIn(log)}`
+  }).catch(() => '')
+}
+
+/** The usage that the node prints after an error has a hundred lines. */
+const lastLogLines = 200
 
 /** `evha status` and `evha abort` would take an unfinished run of a chain that is gone for the one that matters. */
 function putAway(chain: string, stateDir: string): void {
@@ -160,9 +178,15 @@ async function once(
   })
 
   tell('a cutover that exceeds its downtime budget, and returns to the old sequencer')
-  await runs('returned', 'the cutover that exceeds its budget did not end as planned', () =>
-    startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning),
-  )
+  const unplanned = 'the cutover that exceeds its budget did not end as planned'
+  await runs('returned', unplanned, async () => {
+    const end = await startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning)
+    // A stop that has failed leads back too.
+    const { records } = readRun(findRun(options.stateDir, end.run))
+    return endOfStep(records, 'stopSource') === null && end.outcome === 'returned'
+      ? { ...end, outcome: 'failed' }
+      : end
+  })
   seen.overrunMs = returnedAfter(seen.records, runbook.window.budgetSeconds)
   tell('the migration')
   await runs('migrated', 'the migration did not finish', () =>
@@ -256,7 +280,8 @@ function endOfStep(records: readonly JournalRecord[], step: string): number | nu
 function mustEnd(end: RunEnd, outcome: RunEnd['outcome'], sentence: string): void {
   if (end.outcome === outcome) return
   const why = end.failure === null ? `it ended as ${end.outcome}` : end.failure.message
-  throw failed(`${sentence}: ${why} (run ${end.run})`)
+  const advice = end.failure === null ? '' : `. In a migration the next step would be: ${end.failure.hint}`
+  throw failed(`${sentence}: ${why} (run ${end.run})${advice}`)
 }
 
 function recordOf(

@@ -101,7 +101,7 @@ async function tryStopOnce(
   const earlier = facts.weighCutover?.stopTrial
   if (earlier?.binarySha256 === binarySha256) return earlier
   const cure =
-    'the chain keeps running. Type `evha abort`, and migrate with a newer evha, or with a release of the node that this evha knows'
+    'use a newer evha, or a release of the node that this evha knows. The chain keeps running, and `evha abort` ends this run'
   return { binarySha256, seen: await tryStop(context, source, { binary: source.spec.binary, cure }) }
 }
 
