@@ -580,6 +580,8 @@ const within: Readonly<Record<string, string>> = {
   configDocument: 'readConfig',
   readConfigFile: 'readConfig',
   lineAt: 'readConfig',
+  agreedValues: 'readConfig',
+  mayBeSecret: 'shownValue',
   namesOwnAddress: 'raftUnit',
   movedAddress: 'movedListeners',
   maySetSetting: 'mayHaveSettingVariables',

@@ -1,14 +1,17 @@
 // Settings that come from flags and from the environment.
 import { expect, test } from 'vitest'
+import { differenceInWords } from '../../src/check/preflight/starts/changes.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { effectiveConfig } from '../../src/evnode/config/effective.ts'
 import { movedListeners } from '../../src/evnode/config/listeners.ts'
 import { configProblems } from '../../src/evnode/config/problems.ts'
+import { configValues } from '../../src/evnode/config/text.ts'
 import { withVariablesAsFlags } from '../../src/evnode/config/variables.ts'
 import { variablesOf } from '../../src/evnode/unit/environment.ts'
 import { unitMode } from '../../src/evnode/unit/mode.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit } from '../../src/evnode/unit/raft.ts'
+import { rehearsable } from '../../src/evnode/unit/rehearsed.ts'
 import { nodeCommand, parseUnit } from '../../src/evnode/unit/unit.ts'
 
 function unitWith(flags: string, lines = '', file = '', program?: string) {
@@ -87,7 +90,11 @@ test("the token of DA's signer is a secret in a flag, in a unit and in a diff", 
   )
 })
 
-test('the value of a setting that evha does not know is in no diff', () => {
+test('the value of a setting that evha does not know is in no diff, no open unit and no rehearsal', () => {
+  const unit = unitWith('--evnode.node.invented 4711 --evnode.node.block_time 2s')
+  expect(unitMode(unit.text)).toBe(0o600)
+  expect(rehearsable(unit).leftOut).toEqual(['--evnode.node.invented'])
+  expect(differenceInWords(configValues, '', 'da.invented: 4711')).toBe('da.invented (absent) -> [redacted]')
   expect(mergeConfig('', { 'da.invented': 'hidden' }).diff).toEqual(['da.invented: (absent) -> [redacted]'])
 })
 

@@ -138,3 +138,6 @@ export const settings: ReadonlyMap<string, Setting> = new Map(Object.entries(tab
 /** The keys of the settings that `fits` chooses, in the table's order. */
 export const keysWhere = (fits: (setting: Setting) => boolean): string[] =>
   [...settings].flatMap(([key, setting]) => (fits(setting) ? key : []))
+
+/** A setting that evha does not know may be a secret too. */
+export const mayBeSecret = (key: string): boolean => (settings.get(key)?.is ?? 'secret') === 'secret'

@@ -5,7 +5,7 @@ import { remembering } from '../rpc/remembering.ts'
 import { readConfigFile, valuesIn } from './document.ts'
 import { withSetting } from './edit.ts'
 import { settingText } from './scalar.ts'
-import { settings } from './settings.ts'
+import { mayBeSecret, settings } from './settings.ts'
 
 export { configDocument } from './document.ts'
 
@@ -58,11 +58,11 @@ export function givenText(key: string, value: ConfigValue | Secret): string {
 
 /** A value as evha may print it. A setting that evha does not know may be a secret. */
 export function shownValue(key: string, value: string | undefined): string {
-  const { is = 'secret', type } = settings.get(key) ?? {}
+  const { is, type } = settings.get(key) ?? {}
   if (value === undefined) return '(absent)'
   if (type === 'list') return JSON.stringify(value === '' ? [] : value.split(','))
   if (value === '') return '""'
-  if (is === 'secret') return '[redacted]'
+  if (mayBeSecret(key)) return '[redacted]'
   return is === 'endpoint' ? withoutAddressKeys(value) : value
 }
 

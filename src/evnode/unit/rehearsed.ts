@@ -2,6 +2,7 @@
 
 import { hostPort } from '../../base/host-port.ts'
 import { namesListener, portOf } from '../config/listeners.ts'
+import { mayBeSecret } from '../config/settings.ts'
 import { execQuote } from './exec-start.ts'
 import type { Unit } from './file.ts'
 import { unitValue } from './file.ts'
@@ -25,6 +26,7 @@ export const isHarmlessVariable = (variable: string): boolean =>
 /** A number, a duration, a switch or a word of the node's own settings. */
 const isPlain = ({ name, key, value, secret }: NodeFlag) =>
   secret === undefined &&
+  (key === undefined || !mayBeSecret(key)) &&
   !/pass|secret|token|key|jwt|auth|\bport\b/i.test(name) &&
   (key === undefined ? /^(true|false|\d{1,12}(\.\d+)?[a-zA-Z]{0,3})$/ : /^[\w.-]*$/).test(value)
 
