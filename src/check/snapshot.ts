@@ -167,6 +167,8 @@ export interface MemberSettings {
   /** With the passphrase file that its unit names. */
   readonly spec: NodeSpec
   readonly config: NodeConfig
+  /** The DA namespaces that its process reports, in hex; absent when it does not answer. */
+  readonly namespaces?: { readonly header: string; readonly data: string }
   readonly user: string
   readonly binary: Binary
   readonly resources: HostResources

@@ -2,6 +2,7 @@ import { blocks, everyNode, type Finding, notes, warns } from '../step/finding.t
 import { limitsAfter } from './kept-limits.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
+import { membersAgree } from './rules/agreement.ts'
 import { sameChain, sameOnDa } from './rules/chains.ts'
 import { daRules } from './rules/da.ts'
 import { guardRules } from './rules/guard.ts'
@@ -44,6 +45,7 @@ const rules: readonly Rule[] = [
   ofCluster('the execution clients', 'canBlock', ({ clients }) => known(clients)),
   ...daRules,
   ...settingsRules,
+  membersAgree,
   ...upkeepRules,
   ...guardRules,
   ofCluster("the members' ports", 'onlyWarns', ({ ports }) => known(ports)),
@@ -185,6 +187,7 @@ const order: readonly (Finding['id'] | 'restores files' | 'moves the lead' | 'an
   'host-lost',
   'guard-in-doubt',
   'chain-down',
+  'settings-differ',
   'start-files-lost',
   'moves the lead',
   'any other',

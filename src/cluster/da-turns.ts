@@ -18,6 +18,7 @@ import type { GateEvidence } from '../step/facts.ts'
 import type { Finding } from '../step/finding.ts'
 import { orNull, stuck, until } from '../step/run-command.ts'
 import type { Host } from '../step/step.ts'
+import { refuseDeparting } from './agreement.ts'
 import type { MemberStatus } from './members.ts'
 
 // DA in the procedures that take members of a running cluster down or bring them back.
@@ -89,6 +90,7 @@ export async function daEvidence(
 /** Before the leader is taken down: any follower may be the next one. `again`: once more, right before its stop. */
 export async function beforeLeaderLeaves(context: DaContext, cluster: Led, again = false): Promise<void> {
   const { members, leader } = cluster
+  if (!again) await refuseDeparting(context, members, leader)
   const followers = members.filter(({ spec }) => spec.name !== leader)
   const behind = await untilFollowersRead(
     context,

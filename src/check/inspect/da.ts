@@ -22,10 +22,17 @@ export async function inspectDaHeights(context: DaContext, members: readonly DaM
   const once = await inspect()
   const { progress, submitted, included, isComplete } = once.isComplete ? once : await inspect()
   if (!isComplete) throw new NotChecked({ unknown: 'a member does not report its heights on DA' })
+  // A member with another namespace looks for the chain's blobs in the wrong place.
+  const isOneNamespace = members.every(({ config }) => config.daNamespace === first.config.daNamespace)
   const late = included.map(async ({ host, ...one }) => {
     const member = members.find((other) => other.host === host)
     const blobs = !one.rises && member?.reachesDa ? await lastBlobsOn(context, host, member.config) : null
-    return { ...one, name: host.spec.name, isPruned: blobs === 'pruned', isLost: blobs === 'lost' }
+    return {
+      ...one,
+      name: host.spec.name,
+      isPruned: blobs === 'pruned',
+      isLost: blobs === 'lost' && isOneNamespace,
+    }
   })
   return {
     progress: progress.map(({ host, ...heights }) => ({ name: host.spec.name, ...heights })),

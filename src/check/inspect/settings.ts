@@ -30,6 +30,7 @@ import type { CommonContext, Host } from '../../step/step.ts'
 import { type Measured, measure } from '../measured.ts'
 import { writableEnvironment } from '../preflight/as-member/writable-environment.ts'
 import type { MemberSettings, Upkeep } from '../snapshot.ts'
+import { changedNamespaces } from './changed-namespaces.ts'
 import { hasFullNode } from './full-node.ts'
 
 /** A member's settings, and the state of its host. Reads only. */
@@ -55,6 +56,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const signer = config.kms === null ? { signerFile: signerFile(files) } : { kms: config.kms.provider }
   const isContained = holdsContainer(files.unit)
   const [
+    namespaces,
     binary,
     resources,
     upkeep,
@@ -70,6 +72,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     isBesideFullNode,
     ...exposed
   ] = await Promise.all([
+    context.rpc(host).namespace(),
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
@@ -85,12 +88,14 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     hasFullNode(context, host, execution),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
+    changedNamespaces(context, host, config),
     formerMemberFindings(context, host),
     writableEnvironment(context, host, files.unit),
   ])
   return {
     spec,
     config,
+    ...(namespaces.kind === 'ok' ? { namespaces: namespaces.value } : {}),
     user,
     binary: readBinary(binary),
     resources: readResources(resources),

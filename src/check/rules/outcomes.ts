@@ -7,6 +7,7 @@ import { hasSlowed, paceWindowMs } from '../block-pace.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { Snapshot } from '../snapshot.ts'
+import { departuresIn } from './agreement.ts'
 import { repairOf } from './members.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
@@ -37,9 +38,11 @@ function withoutCause({ outcomes: { leaderError } }: Snapshot, { leader }: Roste
 }
 
 /** A hand-over restarts the leader, so every member must vote. A member whose guard knows of a fault ranks last. */
-function successorAmong(names: readonly string[], { nodes }: Snapshot, { leader, voting, seats }: Roster) {
+function successorAmong(names: readonly string[], snapshot: Snapshot, roster: Roster) {
+  const { leader, voting, seats } = roster
   if (leader === null || voting.length < seats.length) return undefined
-  const others = nodes.filter(({ spec }) => spec.name !== leader && names.includes(spec.name))
+  const unfit = [leader, ...departuresIn(snapshot, roster).map(({ name }) => name)]
+  const others = snapshot.nodes.filter(({ spec }) => !unfit.includes(spec.name) && names.includes(spec.name))
   return (others.find(({ settings }) => ifKnown(settings)?.guard.fault === '') ?? others[0])?.spec.name
 }
 

@@ -1,5 +1,6 @@
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
+import { type AgreedValues, agreedValues } from './agreement.ts'
 import { durationMs } from './go-duration.ts'
 import { type KmsSigner, kmsSigner } from './kms.ts'
 import { configValues, givenText } from './text.ts'
@@ -84,6 +85,8 @@ export interface NodeConfig {
   readonly pruningMode: string
   readonly logFormat: string
   readonly raft: RaftConfig
+  /** The settings on which the members of a cluster must agree. */
+  readonly agreed: AgreedValues
 }
 
 /** Values by dotted key that override those of the file: flags of the node's command line (node.md: Precedence). */
@@ -144,6 +147,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     pruningMode: text('pruning.pruning_mode', 'disabled'),
     logFormat: text('log.format', 'text'),
     raft: raftIn(values),
+    agreed: agreedValues(text),
   }
 })
 

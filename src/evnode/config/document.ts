@@ -24,6 +24,8 @@ export type Entry = Pair<ParsedNode, ParsedNode | null>
 export interface Written {
   /** What the node gets; a list has commas between its entries. */
   readonly value: string
+  /** As it stands in the file, without quotes. */
+  readonly source: string
   readonly line: number
 }
 
@@ -71,7 +73,7 @@ export function valuesIn(document: Document.Parsed, text = ''): ConfigFile['valu
       if (value !== null && sectionNames.has(key))
         throw unreadable(text, entry.key.range[0], `${key} is not a list of keys`)
       if (value !== null && !values.has(key))
-        values.set(key, { value, line: lineAt(text, entry.key.range[0]) })
+        values.set(key, { value, source: String(node), line: lineAt(text, entry.key.range[0]) })
     }
   }
   if (isMap(document.contents)) read(document.contents, '', 0)
