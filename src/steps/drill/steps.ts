@@ -1,6 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
-import { awaitMoment, pauseSubmissions, resumingOnFailure } from '../../chain/da/before-stop.ts'
+import { resumingOnFailure } from '../../chain/da/before-stop.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { leaderAmong } from '../../chain/leader.ts'
 import { findVotingCluster } from '../../check/inspect/membership.ts'
@@ -11,10 +11,11 @@ import { probeMember } from '../../cluster/members.ts'
 import { gapSince, turnOf } from '../../cluster/turn.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { raftMembers } from '../../host/members.ts'
+import { holdsForNodes } from '../../runbook/traffic.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import { done, fact, notYet, readsOnly, type Step, type StepContext, type StepsOf } from '../../step/step.ts'
-import { unsealedMs } from '../../traffic/intake.ts'
+import { holdAndSeal, holdInWords, release, unsealedMs } from '../../traffic/intake.ts'
 import { countAnew, seenUsers } from '../../traffic/users.ts'
 import type { AskedDrill, DrillFacts, Strike } from './facts.ts'
 import { cutSeconds, inspectReturn, strike, whyStaysAway } from './strike.ts'
@@ -88,15 +89,15 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
   },
 }
 
-/** No proxy can save what only the memory of a failed leader had. */
+/** Without a proxy nothing saves what only the memory of a failed leader had. */
 function crashCost(context: StepContext<DrillFacts>): string {
   const check = fact(context, 'check')
   if (check.clients !== undefined)
     return 'a failed node loses no transaction: transactions wait in its execution client, and in every client that is peered with it'
-  const lost = `a leader that fails loses the transactions that it accepted in its last ${duration(unsealedMs(check))}, at most`
+  const unsealed = `the transactions that it accepted in its last ${duration(unsealedMs(check))}`
   return context.runbook.traffic.route === null
-    ? `${lost}; without \`traffic\` in the runbook, later ones wait in that node until it leads again`
-    : `${lost}; later requests wait at the proxies for the next leader`
+    ? `a leader that fails loses ${unsealed}, at most; without \`traffic\` in the runbook, later ones wait in that node until it leads again`
+    : `requests wait at the proxies, and none is lost; in a real crash a leader may lose ${unsealed}`
 }
 
 const chooseNode: Step<'chooseNode', DrillFacts> = {
@@ -119,26 +120,37 @@ const chooseNode: Step<'chooseNode', DrillFacts> = {
   },
 }
 
+/** The proxies notice a failed node within this time, and then send it nothing more. */
+const noticedMs = 2_000
+
+/** A drill is planned, so it must lose no user's transaction, and must not stop the finality of other people's full nodes. */
 async function strikeAtRest(context: StepContext<DrillFacts>) {
   const host = nodeAtTurn(context)
   const { by } = askedOf(context)
-  // A drill is planned, so it must not stop the finality of other people's full nodes.
-  const pause =
-    (await leaderAmong(context, [host])) === host ? await pauseSubmissions(context, host, 'followers') : null
-  await countAnew(context)
-  if (pause !== null) await awaitMoment(context, pause.lastly)
+  const leads = (await leaderAmong(context, [host])) === host
+  if (leads) await holdAndSeal(context, { who: [host], pace: fact(context, 'check'), until: 'empty' })
+  else await countAnew(context)
   const struckAtMs = context.now()
   context.tell(`${host.spec.name}: ${ways[by]}`)
   // A host that goes down or is cut off cannot answer.
   const outcome = await host.remote.run(strike(host.spec, by), context.signal)
   if (outcome.kind === 'finished' && outcome.exitCode !== 0 && !(await hasFailed(context)))
     throw stuck(`${host.spec.name} did not fail: ${outcome.stderr.trim()}`)
+  // Such a host may have a proxy too, and stays away for longer than the hold lasts.
+  const isHostAway = by === 'reboot' || by === 'cut'
+  if (leads && !isHostAway && holdsForNodes(context.runbook.traffic)) {
+    await context.sleep(noticedMs)
+    await release(context, [host])
+  }
   return { struckAtMs }
 }
 
 const strikeNode: Step<'strikeNode', DrillFacts> = {
   name: 'strikeNode',
-  plan: (context) => [`${nodeAtTurn(context).spec.name}: ${ways[askedOf(context).by]}`],
+  plan: (context) => [
+    ...(fact(context, 'chooseNode').led ? holdInWords(context.runbook) : []),
+    `${nodeAtTurn(context).spec.name}: ${ways[askedOf(context).by]}`,
+  ],
   // The run may have waited since it chose the node.
   precheck: async (context) => {
     const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
