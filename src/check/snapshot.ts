@@ -4,6 +4,7 @@ import type { DaAnswers } from '../chain/da/answers.ts'
 import type { Oversized } from '../chain/da/oversized.ts'
 import type { DaFollowing } from '../chain/da/polling.ts'
 import type { Limit } from '../chain/da/request-limit.ts'
+import type { Spending } from '../chain/da/spending.ts'
 import type { Late } from '../chain/da/stalls.ts'
 import type { ConfigDamage } from '../cluster/member/own-config.ts'
 import type { Reason } from '../cluster/members.ts'
@@ -110,6 +111,7 @@ export interface Chains {
 }
 
 export interface Snapshot extends ChainSnapshot {
+  readonly spending?: Spending
   readonly nodes: readonly NodeSnapshot[]
   readonly outcomes: Outcomes
   /** Absent unless the members' logs show such a block. */
@@ -273,4 +275,5 @@ export interface LastCheck {
   readonly contradicted: readonly number[]
   /** The limits of POSTs to DA, by `limitKey`. */
   readonly limits?: Readonly<Record<string, NonNullable<Limit>>> | undefined
+  readonly spending?: Spending | undefined
 }

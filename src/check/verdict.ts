@@ -210,7 +210,12 @@ function causeAmong(findings: readonly Finding[]): Finding | null {
 
 /** The place from which the next check continues. Heights count as compared only when every node took part. */
 export function lastCheckAfter(
-  { chains, onDa, nodes = [] }: Pick<Snapshot, 'chains' | 'onDa'> & Partial<Pick<Snapshot, 'nodes'>>,
+  {
+    chains,
+    onDa,
+    nodes = [],
+    spending,
+  }: Pick<Snapshot, 'chains' | 'onDa'> & Partial<Pick<Snapshot, 'nodes' | 'spending'>>,
   heights: readonly (number | null)[],
   before: LastCheck | undefined,
 ): LastCheck {
@@ -226,6 +231,7 @@ export function lastCheckAfter(
         ? (before?.contradicted ?? [])
         : [...read.earlier, ...read.contradicted].sort((a, b) => a - b).slice(0, contradictionsKept),
     limits: limitsAfter(nodes, before),
+    spending: spending ?? before?.spending,
   }
 }
 

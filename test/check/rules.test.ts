@@ -344,7 +344,7 @@ test('check says how long the funds last, when a token expires, and what it has 
     { 'chains.skipped': 7 },
   )
   expect(Object.fromEntries(clusterReport(clusterWith(), snapshot, judge(snapshot)).facts)).toMatchObject({
-    'DA funds last': 'about 9 days (node-2)',
+    'DA funds last': 'not measured yet; at most 9 days (node-2)',
     'DA token expires': '2027-03-01 00:00:00 UTC (node-3)',
     compared:
       "blocks 1 to 55 among the members, and with DA's heights 1 to 66; 7 blocks before them were not compared",

@@ -47,6 +47,8 @@ export interface DaAnswers {
   /** null when the chain's pace is unknown, or another account pays. */
   readonly pays: SubmitPace | null
   readonly isGranted: boolean
+  /** utia that the cluster was seen to spend in a day; absent until that is measured. */
+  readonly spendsADay?: number
 }
 
 /** A faster answer is not measured twice. */

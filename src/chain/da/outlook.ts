@@ -1,6 +1,6 @@
 // What a DA node that answers today will not do tomorrow: its token ends, its funds run out, its chain stands.
 import { dayMs, duration, hourMs, time } from '../../base/time-words.ts'
-import { feeMin, headerFeesADay } from '../../evnode/celestia.ts'
+import { feeMin, headerFeesADay, type SubmitPace } from '../../evnode/celestia.ts'
 import { daTarget, hasNoConsensus, wordsOf } from '../../evnode/da.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
@@ -71,16 +71,23 @@ export function certificateFindings({ spec, route, atMs, certificateEndsMs: ends
   ]
 }
 
-/** How long the poorest account would last if this node led, roughly; null when that is unknown. */
-export function fundsLastMs({ funds, pays }: DaAnswers): number | null {
+/** How long the poorest account would last if this node led; null until the chain's spending is measured. */
+export const fundsLastMs = (answers: DaAnswers): number | null =>
+  answers.spendsADay === undefined ? null : fundsLastMaxMs(answers)
+
+/** No chain spends less than its headers cost at the lowest price. */
+const costADay = (pays: SubmitPace, spendsADay = 0) => Math.max(headerFeesADay(pays), spendsADay)
+
+/** The same, or without a measurement the longest time that is possible. */
+export function fundsLastMaxMs({ funds, pays, spendsADay }: DaAnswers): number | null {
   const balances = funds.flatMap(({ balance }) => (balance.kind === 'ok' ? [balance.value] : []))
   if (pays === null || balances.length === 0) return null
   // The node takes its accounts in turn.
-  return (Math.min(...balances) * funds.length * dayMs) / headerFeesADay(pays)
+  return (Math.min(...balances) * funds.length * dayMs) / costADay(pays, spendsADay)
 }
 
 export function fundFindings(answers: DaAnswers): Finding[] {
-  const { spec, route, funds, pays, isGranted } = answers
+  const { spec, route, funds, pays, isGranted, spendsADay } = answers
   if (isGranted) return []
   const named = (account: string) =>
     `${account === '' ? 'the account' : account} of DA on ${daHostPort(route)}`
@@ -101,16 +108,16 @@ export function fundFindings(answers: DaAnswers): Finding[] {
         `state.Balance, called from that host: ${utia} utia; the smallest blob costs ${feeMin}`,
       ),
     )
-  const [lastMs, [poorest]] = [fundsLastMs(answers), balances.toSorted((a, b) => a.utia - b.utia)]
+  const [lastMs, [poorest]] = [fundsLastMaxMs(answers), balances.toSorted((a, b) => a.utia - b.utia)]
   if (lastMs === null || pays === null || poorest === undefined || lastMs > warnsMs) return []
   return [
     (lastMs < hourMs ? blocks : warns)(
       'da-funds-low',
       spec.name,
-      `${named(poorest.account)} has funds for about ${daysInWords(lastMs)}`,
+      `${named(poorest.account)} has funds for ${spendsADay === undefined ? 'at most' : 'about'} ${daysInWords(lastMs)}`,
       'after that no block reaches DA while this node leads',
       send(poorest.account),
-      `state.Balance, called from that host: ${poorest.utia} utia; the headers alone cost ${Math.round(headerFeesADay(pays))} a day at the lowest gas price`,
+      `state.Balance, called from that host: ${poorest.utia} utia; a day costs ${Math.round(costADay(pays, spendsADay))}${spendsADay === undefined ? ' for the headers alone, at the lowest gas price' : ''}`,
     ),
   ]
 }

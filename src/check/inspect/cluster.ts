@@ -2,6 +2,7 @@ import { askDa } from '../../chain/da/answers.ts'
 import { forcedDowntimes } from '../../chain/da/forced.ts'
 import { findOversized } from '../../chain/da/oversized.ts'
 import { takesLogin } from '../../chain/da/polling.ts'
+import { spendingAfter, withSpending } from '../../chain/da/spending.ts'
 import { isIn } from '../../cluster/members.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { tryGuardOnDa } from '../../host/guard/guard-status.ts'
@@ -175,7 +176,13 @@ export async function inspectCluster(
     roster.seats.some(({ log }) => log?.hasOversized) ? findOversized(context, reached) : null,
   ])
   const newest = await renewedIfOld(context, { standing, outcomes }, startedMs)
+  const spending = spendingAfter(
+    da.flatMap((one) => ifKnown(one) ?? []),
+    'unknown' in last ? undefined : last.spending,
+  )
+  const measuredDa = da.map((one) => ('value' in one ? { value: withSpending(one.value, spending) } : one))
   return {
+    ...(spending === undefined ? {} : { spending }),
     ...newest.standing,
     ...compared,
     nodes: context.nodes.map((host) => ({
@@ -184,7 +191,7 @@ export async function inspectCluster(
       raftMembers: of(raftMembers, host),
       unmounted: of(unmounted, host),
       lostFiles: of(lostFiles, host),
-      da: of(da, host),
+      da: of(measuredDa, host),
       daStart: of(daStart, host),
       guardOnDa: of(guardOnDa, host),
     })),

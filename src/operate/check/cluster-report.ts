@@ -1,5 +1,5 @@
 import { duration, time } from '../../base/time-words.ts'
-import { daysInWords, fundsLastMs } from '../../chain/da/outlook.ts'
+import { daysInWords, fundsLastMaxMs } from '../../chain/da/outlook.ts'
 import { daPlaceOf } from '../../chain/da/places.ts'
 import { type Cluster, lossRows } from '../../check/host-loss.ts'
 import { ifKnown } from '../../check/measured.ts'
@@ -83,14 +83,19 @@ export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Ver
 /** Of the member that runs out first. */
 function daRows({ nodes }: Snapshot): CheckReport['facts'] {
   const all = nodes.flatMap(({ da }) => ifKnown(da) ?? [])
+  const isMeasured = all.some(({ spendsADay }) => spendsADay !== undefined)
   const first = (msOf: (one: (typeof all)[number]) => number | null) =>
     all
       .flatMap((one) => (msOf(one) === null ? [] : [{ name: one.spec.name, ms: msOf(one) ?? 0 }]))
       .sort((a, b) => a.ms - b.ms)
       .slice(0, 1)
   return [
-    ...first(fundsLastMs).map(
-      ({ name, ms }) => ['DA funds last', `about ${daysInWords(ms)} (${name})`] as const,
+    ...first(fundsLastMaxMs).map(
+      ({ name, ms }) =>
+        [
+          'DA funds last',
+          `${isMeasured ? 'about' : 'not measured yet; at most'} ${daysInWords(ms)} (${name})`,
+        ] as const,
     ),
     ...first(({ token }) => token?.endsMs ?? null).map(
       ({ name, ms }) => ['DA token expires', `${time(new Date(ms).toISOString())} (${name})`] as const,

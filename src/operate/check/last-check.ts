@@ -18,6 +18,14 @@ const schema = z.object({
   daHeight: height,
   contradicted: z.array(height).max(256),
   limits: z.record(z.string(), z.literal('none').or(limit)).optional(),
+  spending: z
+    .object({
+      atMs: z.number(),
+      balances: z.record(z.string(), z.number()),
+      spent: z.number(),
+      overMs: z.number(),
+    })
+    .optional(),
 })
 
 const pathOf = (stateDir: string, chain: string) =>
