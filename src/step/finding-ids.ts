@@ -73,6 +73,7 @@ export const findingIds = [
   'da-funds-low',
   'da-header-repeated',
   'da-inclusion-stuck',
+  'da-key-logged',
   'da-no-funds',
   'da-not-submitted',
   'da-on-member',

@@ -55,7 +55,7 @@ export const settingsRules: readonly Rule[] = [
     onceForAll(membersWithRaft(snapshot), (one) => {
       const node = snapshot.nodes.find(({ spec }) => spec.name === one.spec.name)
       // A DA node that cannot be asked has its own finding.
-      return notPolling(one, node && ifKnown(node.da))
+      return [...loggedKey(one), ...notPolling(one, node && ifKnown(node.da))]
     }),
   ),
   ofCluster("Raft's timeouts", 'onlyWarns', (snapshot) =>
@@ -131,6 +131,21 @@ function oldRelease({ spec, binary }: MemberSettings): Finding[] {
       found.why,
       cure,
       `its \`version\`: ${binary.version.slice(0, 80)}`,
+    ),
+  ]
+}
+
+/** Earlier releases of evha made such a member poll. */
+function loggedKey({ spec, config: { daAddress } }: MemberSettings): Finding[] {
+  if (!isPolled(daAddress) || !pollingLogsKey(daAddress)) return []
+  return [
+    warns(
+      'da-key-logged',
+      spec.name,
+      `it logs the key in its DA address at each start, because that address has ${pollUser}`,
+      'whoever reads its journal or your log collector can use that key',
+      `evha restart RUNBOOK takes ${pollUser} out; then get a new key, because the logs keep this one`,
+      'da.address has a path or a query',
     ),
   ]
 }

@@ -296,11 +296,14 @@ oldDay('a newer build stops polling, and an older one polls again', async (today
   expect(addresses(today)).toEqual([polled, polled, polled])
 })
 
-oldDay('a member that logs its key stops polling at its next restart', async (today) => {
+oldDay('a member that logs its key is named, and the printed restart ends that', async (today) => {
   await today.migrated()
   await edit(today, 'node-2', config, polled, `${polled}/k3y`)
+  const logging = async () => (await today.check(0)).findings.filter(({ id }) => id === 'da-key-logged')
+  expect(await logging()).toMatchObject([{ host: 'node-2', cure: expect.stringMatching(/^evha restart /) }])
   await today.expectExit(0, restart)
   expect(addresses(today)).toEqual([polled, `${plain}/k3y`, polled])
+  expect(await logging()).toEqual([])
 })
 
 day('no trial gets the key of a DA address, and a rollback gives a `ws` address back', async (today) => {
