@@ -1,5 +1,7 @@
 // Stops of a single sequencer while its data reaches DA later than its headers.
 
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
 import type { RehearsalRecord } from '../../src/run/state/rehearsal-record.ts'
@@ -87,7 +89,9 @@ export async function healCrashed(scene: Scene): Promise<void> {
 
 /** The host of DA is the spare one. The rehearsal has its own DA, and its own transactions. */
 export async function rehearse({ hosts }: Scene): Promise<void> {
-  const { stdout } = await expectExit(hosts, 0, `rehearse RUNBOOK --on root@${addressOf('da')} --json`)
+  const production = join(hosts.stateDir, 'production.yaml')
+  writeFileSync(production, readFileSync(hosts.runbook, 'utf8').replace('staging: true', ''))
+  const { stdout } = await expectExit(hosts, 0, `rehearse ${production} --on root@${addressOf('da')} --json`)
   const { gap, users, signedTwice } = JSON.parse(stdout) as RehearsalRecord
   process.stdout.write(`${JSON.stringify({ name: 'rehearsal', gapMs: gap?.p50Ms, users, signedTwice })}\n`)
   if (users === undefined || users.lost > 0)
