@@ -90,7 +90,9 @@ export async function healCrashed(scene: Scene): Promise<void> {
 /** The host of DA is the spare one. The rehearsal has its own DA, and its own transactions. */
 export async function rehearse({ hosts }: Scene): Promise<void> {
   const production = join(hosts.stateDir, 'production.yaml')
-  writeFileSync(production, readFileSync(hosts.runbook, 'utf8').replace('staging: true', ''))
+  const text = readFileSync(hosts.runbook, 'utf8').replace('staging: true', '')
+  // A spare host has no part in production.
+  writeFileSync(production, text.replace(/\{ name: edge.*/, '{ name: node-2 }'))
   const { stdout } = await expectExit(hosts, 0, `rehearse ${production} --on root@${addressOf('da')} --json`)
   const { gap, users, signedTwice } = JSON.parse(stdout) as RehearsalRecord
   process.stdout.write(`${JSON.stringify({ name: 'rehearsal', gapMs: gap?.p50Ms, users, signedTwice })}\n`)
