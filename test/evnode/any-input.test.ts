@@ -54,18 +54,21 @@ import { configValues, givenText, shownValue, withValuesOf } from '../../src/evn
 import { withVariablesAsFlags } from '../../src/evnode/config/variables.ts'
 import { type Container, homeIn, keptIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
-import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
+import { decodeDataBlob, decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
 import { cosmosProblem, readGenesis } from '../../src/evnode/genesis.ts'
 import { objectOr } from '../../src/evnode/json.ts'
+import { endingIn, failureIn } from '../../src/evnode/log/ending.ts'
 import {
   explainError,
   isDiskFull,
+  lacksResources,
   memberNeverIn,
   storeIsBroken,
   storeIsForked,
   storeIsOther,
 } from '../../src/evnode/log/errors.ts'
+import { lastWordsIn } from '../../src/evnode/log/last-words.ts'
 import { readLogLine } from '../../src/evnode/log/line.ts'
 import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
@@ -82,6 +85,7 @@ import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
 import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
 import { openKey, passphraseIn, sealKey } from '../../src/evnode/signer-key.ts'
+import { firstVersionIn } from '../../src/evnode/store/memtable-log.ts'
 import { transactionsIn } from '../../src/evnode/store/queue.ts'
 import { membersInRaftLog, membersInSnapshots } from '../../src/evnode/store/raft-members.ts'
 import { Unreadable } from '../../src/evnode/store/reading.ts'
@@ -117,6 +121,7 @@ import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
 import { isHarmlessVariable, likeProduction, rehearsable } from '../../src/evnode/unit/rehearsed.ts'
 import { sandboxProblems } from '../../src/evnode/unit/sandbox.ts'
 import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
+import { stopTrialUnit } from '../../src/evnode/unit/stop-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
 import { addedFrameUnit, aloneUnit, frameUnit, lacksPrivateNetwork } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, newerThanTested, versionInWords, versionProblem } from '../../src/evnode/version.ts'
@@ -381,6 +386,15 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     (text) => signingUnit(parseUnit(text), { ...onTrial, kms: {}, executes: 'evm', engine: '/e' }),
     unit,
   ],
+  [
+    'stopTrialUnit',
+    (text) => stopTrialUnit(parseUnit(text), { ...onTrial, binary: '/b', passphraseFile: '/p' }),
+    unit,
+  ],
+  ['lastWordsIn', lastWordsIn, log],
+  ['failureIn', failureIn, 'ev-node.service: Main process exited, code=killed, status=9/KILL'],
+  ['endingIn', endingIn, log],
+  ['lacksResources', lacksResources, 'fatal error: runtime: out of memory'],
   ['refusedSignatureIn', refusedSignatureIn, 'failed to sign header: denied'],
   ['aloneUnit', (text) => aloneUnit(parseUnit(text), onTrial), unit],
   [
@@ -479,7 +493,7 @@ describe('answers over the wire', () => {
       }),
     ))
 
-  test.each(Object.entries({ decodeHeader, decodeHeaderBlob, fieldsOf }))(
+  test.each(Object.entries({ decodeHeader, decodeHeaderBlob, decodeDataBlob, firstVersionIn, fieldsOf }))(
     '%s has a value or none for any bytes',
     (_name, decode) => {
       fc.assert(
@@ -614,6 +628,8 @@ const within: Readonly<Record<string, string>> = {
   trialUnitText: 'aloneUnit',
   ownVariables: 'isOwnVariable',
   hasOwnExecutor: 'signingUnit',
+  throwawayStart: 'signingUnit',
+  entryAt: 'firstVersionIn',
   isMapped: 'isTable',
   textField: 'readGenesis',
   unitEntries: 'parseUnit',
