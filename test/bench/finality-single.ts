@@ -92,7 +92,7 @@ export async function rehearse({ hosts }: Scene): Promise<void> {
   const production = join(hosts.stateDir, 'production.yaml')
   const text = readFileSync(hosts.runbook, 'utf8').replace('staging: true', '')
   // A spare host has no part in production.
-  writeFileSync(production, text.replace(/\{ name: edge.*/, '{ name: node-2 }'))
+  writeFileSync(production, text.replace(/\{ name: edge.*/, '{ name: node-2 }\n  listen: 9190'))
   const { stdout } = await expectExit(hosts, 0, `rehearse ${production} --on root@${addressOf('da')} --json`)
   const { gap, users, signedTwice } = JSON.parse(stdout) as RehearsalRecord
   process.stdout.write(`${JSON.stringify({ name: 'rehearsal', gapMs: gap?.p50Ms, users, signedTwice })}\n`)
