@@ -225,6 +225,8 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
         `docker system prune -f && mv ${stack.folder} ${stack.folder}.moved && systemctl start ev-node`,
       )
       await makesBlocks(hosts, 'node-1')
+      // The kill may have cost the sequencer its DA marks, and the witness asks for finality next.
+      await expectExit(hosts, 0, 'restart RUNBOOK', 'restart')
     },
   )
 })
