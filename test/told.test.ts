@@ -22,9 +22,10 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
   const hints = toldAs('hint').filter(({ file }) => /^src\/(steps\/shared\/preflight|remote)\//.test(file))
   expect(cures.length).toBeGreaterThan(100)
   expect(hints.length).toBeGreaterThan(10)
-  // The one exception is a node that signs beside its cluster.
+  // The exceptions are a node that signs beside its cluster, and a host that has left it.
   expect([...cures, ...hints].filter(({ text }) => takesAway.test(text)).map(said)).toEqual([
     expect.stringMatching(/rules\/members\.ts: at once, on .*systemctl stop/),
+    expect.stringMatching(/keys\/former-members\.ts: wipe that host/),
   ])
   // The search must find such a cure where one exists.
   const idle = toldAs('idleCure')

@@ -7,3 +7,10 @@ import { createHash } from 'node:crypto'
 export function namespaceHexOf(name: string): string {
   return '00'.repeat(19) + createHash('sha256').update(name).digest('hex').slice(0, 20)
 }
+
+/** The keys of evnode.yaml that name a namespace. */
+export const namespaceKeys = {
+  header: 'da.namespace',
+  data: 'da.data_namespace',
+  forced: 'da.forced_inclusion_namespace',
+} as const

@@ -3,6 +3,7 @@
 import { reads, script } from '../../base/command.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { type ConfigFile, readConfigFile } from '../../evnode/config/document.ts'
+import { namespaceKeys } from '../../evnode/da-namespace.ts'
 import { kept } from '../../host/systemd/unit-files.ts'
 import { type Finding, warns } from '../../step/finding.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
@@ -13,9 +14,9 @@ const asNumber = (text: string) => (text === '' ? Number.NaN : Number(text.repla
 /** The namespaces that such a migration may have made: a number, or the name of an alias. */
 const suspects = (config: NodeConfig) =>
   Object.entries({
-    'da.namespace': config.daNamespace,
-    'da.data_namespace': config.daDataNamespace,
-    'da.forced_inclusion_namespace': config.forcedInclusionNamespace,
+    [namespaceKeys.header]: config.daNamespace,
+    [namespaceKeys.data]: config.daDataNamespace,
+    [namespaceKeys.forced]: config.forcedInclusionNamespace,
   }).filter(([, value]) => !Number.isNaN(asNumber(value)) || value.startsWith('*'))
 
 /** Compares a member's namespaces with the single sequencer's evnode.yaml, which its host keeps. */

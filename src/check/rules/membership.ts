@@ -40,7 +40,7 @@ const notAMember = (name: string, named: Named, runbook: Listed): Finding =>
 
 /** An outdated runbook is likelier than a wish to remove a member, and one of these may be the leader. */
 export const cureOfUnlisted = (unlisted: readonly string[]): string =>
-  `use the runbook that the cluster was last changed with, or write these members into the runbook. Only if you mean to remove ${unlisted.map((one) => one.split('@')[0]).join(' and ')} from the cluster: \`evha replace RUNBOOK\``
+  `use the runbook that the cluster was last changed with, or write these members into the runbook. Only if you want a cluster without ${unlisted.map((one) => one.split('@')[0]).join(' and ')}: \`evha replace RUNBOOK\``
 
 /** The hosts and the runbook disagree about the members. */
 export const isDisagreement = ({ id }: Finding): boolean => id === 'members-unlisted' || id === 'not-a-member'

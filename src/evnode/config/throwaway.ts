@@ -102,3 +102,6 @@ const clientWords = (client: ExecutionClient): string =>
 
 /** A directory beside the databases that no node opens, for files that make the copy as large as a real one. */
 export const ballastDir = (home: string) => `${home}/data/rehearsal-ballast`
+
+/** Gives a throwaway node the chain's way to begin a block. */
+export const lazyFlag = ({ lazyMode }: Pick<NodeConfig, 'lazyMode'>) => `--evnode.node.lazy_mode=${lazyMode}`

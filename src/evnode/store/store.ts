@@ -107,6 +107,12 @@ export function offlineHeightArgv(node: {
   return [node.binary, 'rollback', '--home', node.home, '--height', beyondEveryHeight]
 }
 
+/** Takes a throwaway store back to its first block. The node refuses that once it has included a later one (node.md: Offline height). */
+export const toFirstBlockArgv = ({ binary, home }: { readonly binary: string; readonly home: string }) =>
+  [binary, 'rollback', '--home', home, '--height', '1'] as const
+
+export const refusedAsFinal = /finalized height/
+
 /** Removes the blocks above `height` from a stopped store, also those on DA, and takes the application's state back. */
 export const rollbackArgv = (
   { binary, home }: { readonly binary: string; readonly home: string },

@@ -20,7 +20,7 @@ gone=$(now_ns) said=
 rm -f -- "$marks"
 # A database leaves its pid file unless it is closed. A node that has closed it has saved its own marks.
 if [ -e "$store/LOCK" ] || [ "$(systemctl show "$unit" --property=Result)" != Result=success ]; then : > "$file.unclean"; fi
-[ -e "$file.unclean" ] || rm -f -- "$store/00000.mem"
+[ -e "$file.unclean" ] || rm -f -- "$store/$marks_log"
 # An empty log would fail the next opening (node.md: Database files).
 drop_empty_logs() { for log in "${store%/*}"/*/*.mem; do [ -s "$log" ] || rm -f -- "$log"; done; }
 if [ -n "$always" ] || [ -e "$file.unclean" ]; then

@@ -183,7 +183,7 @@ day(
     const unlisted = 'the cluster has members that the runbook does not name: node-2@'
     const { cause, findings } = await today.check(3)
     expect([cause, findings[0]]).toMatchObject([{ id: 'members-unlisted' }, { id: 'members-unlisted' }])
-    expect(cause?.cure).toMatch(/^use the runbook .* Only if you mean to remove node-2 /)
+    expect(cause?.cure).toMatch(/^use the runbook .* Only if you want a cluster without node-2:/)
     expect((await today.expectExit(3, 'check RUNBOOK')).said).toMatch(`BAD every node: ${unlisted}`)
     for (const line of [
       'check RUNBOOK --fix --yes',

@@ -1,3 +1,4 @@
+import { namespaceKeys } from '../../../evnode/da-namespace.ts'
 import { readLogLine } from '../../../evnode/log/line.ts'
 import { namespacesIn } from '../../../evnode/rpc/answers.ts'
 import { logOf } from '../../../host/systemd/systemd.ts'
@@ -26,7 +27,7 @@ export async function proveNamespaces(context: TrialContext, host: Host): Promis
   if (live.kind !== 'ok' || tried === undefined) return false
   const other = (['header', 'data'] as const).find((part) => tried[part] !== live.value[part])
   if (other === undefined) return true
-  const key = other === 'header' ? 'da.namespace' : 'da.data_namespace'
+  const key = namespaceKeys[other]
   throw stuck(
     `${host.spec.name}: as a member it would publish to another DA namespace than the live sequencer: its ${key} gives 0x${tried[other]}, and the chain uses 0x${live.value[other]}`,
     `the chain keeps running. On ${source.spec.name} give ${key} the value with which the sequencer was started, in evnode.yaml, its flags or its environment; then \`evha resume\``,

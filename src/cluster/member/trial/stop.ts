@@ -8,7 +8,7 @@ import { heightQuestion, whyNot } from '../../../chain/offline-height.ts'
 import { lastWordsIn } from '../../../evnode/log/last-words.ts'
 import { readLog } from '../../../evnode/log/logs.ts'
 import { marksLog, marksLogName } from '../../../evnode/store/da-marks.ts'
-import { readOfflineHeight } from '../../../evnode/store/store.ts'
+import { readOfflineHeight, refusedAsFinal, toFirstBlockArgv } from '../../../evnode/store/store.ts'
 import { stopTrialUnit } from '../../../evnode/unit/stop-trial.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
 import { holdsContainer } from '../../../host/container/contained.ts'
@@ -186,23 +186,14 @@ async function stopThrowaway(context: TrialContext, node: Host, invocation: stri
   return { log, storeSaid, stopMs: exitAtMs - stopAtMs, openMs: msOf(hostTime) - exitAtMs }
 }
 
-/** The node refuses to take back a block that it has included (node.md: Offline height). */
 async function hasIncluded(context: TrialContext, node: Host): Promise<boolean> {
-  const { spec } = node
-  const argv = asServiceUser(serviceUser(context, spec), [
-    spec.binary,
-    'rollback',
-    '--home',
-    spec.home,
-    '--height',
-    '1',
-  ])
+  const argv = asServiceUser(serviceUser(context, node.spec), toFirstBlockArgv(node.spec))
   const { stdout, stderr } = await runCommand(
     context,
     node,
     changes('ask the throwaway store what is final', argv, { timeoutMs: stopWithinMs }),
   )
-  return /finalized height/.test(stdout + stderr)
+  return refusedAsFinal.test(stdout + stderr)
 }
 
 /** A gate says when the stop is unknown. */

@@ -3,6 +3,7 @@
 import { type Command, changes, sh } from '../../../base/command.ts'
 import { shellProgram } from '../../../base/shell-files.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { lazyFlag } from '../../../evnode/config/throwaway.ts'
 import { drivesClient } from '../../../evnode/execution.ts'
 import { rehearsable } from '../../../evnode/unit/rehearsed.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
@@ -92,7 +93,7 @@ async function tryBuild(
 function trialCommand(spec: NodeSpec, files: NodeFiles, { binary, image }: BuildPlace): Command {
   const { user, flags } = rehearsable(files.unit)
   const engine = drivesClient(spec) ? shellProgram('empty-engine.sh').text : ''
-  const lazy = `--evnode.node.lazy_mode=${effectiveConfig(files).lazyMode}`
+  const lazy = lazyFlag(effectiveConfig(files))
   return changes(
     'test the guard on a throwaway cluster, in an empty network',
     sh(

@@ -4,6 +4,9 @@
 . no-links.sh
 . now.sh
 
+# marksLogName in da-marks.ts
+marks_log=00000.mem
+
 # place_marks FILE STORE: moves the first line of FILE into the store, whose next opening reads it. It fails without such a line.
 # Nothing may cancel the stop afterwards, because old marks would make the node submit old blocks again.
 place_marks() (
@@ -11,8 +14,7 @@ place_marks() (
   umask 077
   head -n 1 "$1" | base64 -d > "$1.log" || exit
   tail -n +2 "$1" > "$1.new" && mv -f "$1.new" "$1" || exit
-  # marksLogName in da-marks.ts
-  pin "$2/00000.mem"
+  pin "$2/$marks_log"
   chown "$(stat -c %u:%g .)" "$1.log" && mv -f -T "$1.log" "$pinned"
 )
 
