@@ -34,7 +34,9 @@ export async function untilCured(
   const startedMs = clock.now()
   for (let isFirst = true; ; isFirst = false) {
     const seen = await look()
-    const [awaited] = [...seen.standing, ...seen.unknown.filter(({ cure }) => cure.startsWith('wait'))]
+    // A chain that is down may only be electing its leader.
+    const passing = seen.unknown.filter(({ id, cure }) => id === 'chain-down' || cure.startsWith('wait'))
+    const [awaited] = [...seen.standing, ...passing]
     const limitMs = seen.standing.some(isHealing) ? healingMs : momentMs
     if (awaited === undefined || clock.now() - startedMs >= limitMs) return seen
     if (isFirst) tell(`${lineOf(awaited)}; evha waits up to ${limitMs / 1_000} s`)
