@@ -36,7 +36,7 @@ export class DaInclusion {
   noteSubmitted(item: Item, heights: readonly number[], daHeight: number): void {
     const included = this.#included
     for (const height of heights) if (height > included) this.#marks.mark(item, height, daHeight)
-    this.#rise()
+    this.rise()
   }
 
   #noteRead(blobs: readonly BlobContent[], daHeight: number, isBySubscription: boolean): void {
@@ -45,7 +45,7 @@ export class DaInclusion {
     if (this.#node.environment.release.has('marksByHash'))
       for (const blob of above) this.#candidates.push([blob, daHeight])
     else this.#markByHeight(above, daHeight, isBySubscription)
-    this.#rise()
+    this.rise()
   }
 
   /** Only the blobs of the stored block count, in whatever order and however often they come. */
@@ -85,7 +85,7 @@ export class DaInclusion {
     return store.counter(counterKeys.included) ?? genesis.initialHeight - 1
   }
 
-  #rise(): void {
+  rise(): void {
     const { store, genesis, environment } = this.#node
     this.#markByHash()
     const counters: [string, number][] = []

@@ -38,6 +38,8 @@ export class DaSubmitter {
     const busy = new Map<Item[], Promise<unknown>>()
     while (await sleep(Math.min(pollEveryMs, delayMs), true, { signal }).catch(() => false)) {
       this.#passEmptyData()
+      // Marks that came with the store count without a submission.
+      this.#inclusion.rise()
       if (performance.now() - this.#waitingSinceMs < delayMs) continue
       this.#waitingSinceMs = performance.now()
       for (const lane of lanes)
