@@ -15,7 +15,9 @@ export async function stops(
 ): Promise<void> {
   const beganMs = Date.now()
   const repeatedBefore = scene.users.twice
-  const { gapMs }: { gapMs?: number | null } = await work()
+  const report: { outcome?: string; gapMs?: number | null } = await work()
+  // After a rollback the report still has the gap of its migration.
+  const gapMs = report.outcome === 'migrated' ? report.gapMs : undefined
   const [endMs, head] = [Date.now(), await headOf(scene.hosts, nodes)]
   const [finalMs, fullMs] = await Promise.all([
     scene.finalAfter(nodes, head, endMs),
