@@ -98,7 +98,7 @@ function switchProgram(context: UpgradeContext): string {
     installFunction('new'),
     installFunction('old'),
     `restore_files() {\n${restoreCommandLine({})}\n}`,
-    `restart_client() {\n${client === null ? ':' : `stop_node\n${quoteAll(restartClientWords(client))}`}\n}`,
+    `restart_client() {\n${client === null ? ':' : `end_node ${quoteAll(restartClientWords(client))}`}\n}`,
     `fit_client() {\n${fitClient === undefined ? ':' : `stop_node\n${quoteAll(fitClient.argv)}`}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')

@@ -17,19 +17,22 @@ enter() {
   stage=$1
   write_atomic "$state" "$stage $before $after $tried" && sync "${state%/*}"
 }
-# end_node stop|restart SECONDS, 0 for systemd's own limit. A node that has its DA marks is killed when it only waits for DA.
+# end_node COMMAND...: runs a command that stops or restarts the node. A node that has its DA marks is killed when it only waits for DA.
 end_node() {
   local invocation job
   invocation=$(invocation_of "$unit")
   [ "$(about MainPID)" != 0 ] || [ "$stage" = returning ] || invocation=
   [ -z "$invocation" ] || place_marks "$marks" "$store" || invocation=
-  timeout "$2" systemctl "$1" "$unit" &
+  "$@" &
   job=$!
-  end_when_idle "$unit" "$invocation"
+  while [ -n "$invocation" ] && kill -0 "$job" 2>/dev/null; do
+    if [ "$(about ActiveState)" != active ]; then end_when_idle "$unit" "$invocation" && break; fi
+    sleep 0.02
+  done
   wait "$job"
 }
-# shellcheck disable=SC2317 # The functions for a client call it.
-stop_node() { end_node stop 15 || kill_unit "$unit"; }
+# shellcheck disable=SC2317 # fit_client calls it.
+stop_node() { end_node timeout 15 systemctl stop "$unit" || kill_unit "$unit"; }
 about() { systemctl show "$unit" "--property=$1" | cut -d = -f 2; }
 
 # The height that the node reports first may be the old version's, so only a rise counts.
@@ -59,7 +62,7 @@ makes_block() {
 }
 
 if [ "$stage" = switching ]; then
-  if install_new && restart_client && end_node restart 0; then enter trying; else enter returning; fi
+  if install_new && restart_client && end_node systemctl restart "$unit"; then enter trying; else enter returning; fi
 fi
 if [ "$stage" = trying ]; then
   if makes_block; then enter new; else enter returning; fi
@@ -69,7 +72,7 @@ if [ "$stage" = returning ]; then
   # The node's start shows whether the old client works.
   restart_client
   fit_client
-  end_node restart 15 || { kill_unit "$unit"; start_unit "$unit"; }
+  end_node timeout 15 systemctl restart "$unit" || { kill_unit "$unit"; start_unit "$unit"; }
   enter restored
 fi
 if [ "$stage" = restored ]; then
