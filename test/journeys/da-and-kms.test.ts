@@ -5,6 +5,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { labFiles } from '../../lab/layout.ts'
+import { firstCheck } from '../../src/check/inspect/cluster.ts'
+import { keepLastCheck } from '../../src/operate/check/last-check.ts'
 import { handed } from '../../src/steps/migrate/cutover/handovers.ts'
 import { recipe } from '../documented.ts'
 import { slowDown } from '../embedded/chain.ts'
@@ -197,6 +199,9 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
         pages,
       ]
       await writes({ hooks: { leaderChanged: page(), blockerFound: page(), blockerGone: page() } })(lab, '')
+      // The funds' panel needs ten minutes of measured spending, so an earlier watcher has left an hour of it.
+      const spending = { atMs: Date.now(), balances: {}, spent: 1_000, overMs: 3_600_000 }
+      keepLastCheck(join(lab.stateDir, 'watch'), lab.chain, { ...firstCheck, spending })
       const { port, values, alerts, killWatcher } = await monitored(lab)
       await expect
         .poll(() => values('evha_members_spare and evha_last_complete_inspection_timestamp_seconds'), patient)
