@@ -45,7 +45,11 @@ const isPlainRestart = ({ verb, options }: Typed) => verb === 'restart' && optio
 export const isHealing = ({ id, cure }: Finding): boolean =>
   id === 'da-inclusion-stuck' && cure.startsWith('wait')
 
+/** The operator chooses the release, and a downgrade or a step to a middle release is no failed cure. */
+const isChosenRelease = ({ id, what }: Finding) => id === 'binary-old' && what.startsWith('the binary is ')
+
 function isCureOf(typed: Typed, finding: Finding): boolean {
+  if (isChosenRelease(finding)) return false
   if (outlastTheirCure.includes(finding.id) || (typed.isPartial && finding.host === everyNode)) return false
   if (isHealing(finding)) return isPlainRestart(typed)
   return commandsIn(finding.cure).some(

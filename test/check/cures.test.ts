@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { concernsOf, standingAfterFix, type Typed } from '../../src/check/cures.ts'
+import { knownFaults } from '../../src/evnode/version.ts'
 import { type Finding, warns } from '../../src/step/finding.ts'
 
 const found = (cure: string, id: Finding['id'] = 'da-inclusion-stuck') =>
@@ -31,6 +32,14 @@ test("a restart that has applied the runbook's DA does not fail for a build that
   const cure = 'evha restart RUNBOOK'
   const [unproved, differs] = [found(cure, 'build-unproved'), found(cure, 'da-differs')]
   expect(concernsOf(restart(), [unproved, differs])).toEqual({ standing: [differs], unknown: [] })
+})
+
+test('a restart with an older release does not fail for its age, unless its client ends it', () => {
+  const old = found('evha restart RUNBOOK --binary FILE', 'binary-old')
+  const faults = knownFaults({ version: 'evolve version: v1.2.3', knownFlags: null })
+  const chosen = { ...old, what: faults?.problem ?? '' }
+  const ended = { ...old, what: 'its node is too old for its execution client' }
+  expect(concernsOf(restart('--binary FILE'), [chosen, ended]).standing).toEqual([ended])
 })
 
 test('check --fix does not answer for what only the restart after it cures', () => {
