@@ -26,17 +26,19 @@ export function strangerFindings({ nodes }: Snapshot, { seats, voting }: Roster)
 
 const specsOf = (nodes: Snapshot['nodes']) => nodes.map(({ spec }) => spec)
 
-const notAMember = (name: string, named: Named, runbook: Listed): Finding =>
-  blocks(
+const notAMember = (name: string, named: Named, runbook: Listed): Finding => {
+  const unlisted = unlistedMembers(runbook, [named])
+  return blocks(
     'not-a-member',
     name,
     'the runbook lists this node, but it is not a member of the cluster',
     'the members do not count its vote; do not start it',
-    unlistedMembers(runbook, [named]).length > 0
-      ? cureOfUnlisted(unlistedMembers(runbook, [named]))
+    unlisted.length > 0
+      ? cureOfUnlisted(unlisted)
       : '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
     `${named.by} lists ${named.members.join(', ')}`,
   )
+}
 
 /** An outdated runbook is likelier than a wish to remove a member, and one of these may be the leader. */
 export const cureOfUnlisted = (unlisted: readonly string[]): string =>

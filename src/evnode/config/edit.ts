@@ -14,7 +14,7 @@ interface Splice {
 }
 
 /** An entry, and the section in which it stands. */
-interface Place {
+interface EntryInSection {
   readonly map: YAMLMap.Parsed
   readonly entry: Entry
 }
@@ -58,7 +58,7 @@ const sectionsOf = (map: YAMLMap.Parsed, key: string) =>
     return key.startsWith(prefix) ? { entry, rest: key.slice(prefix.length) } : []
   })
 
-function placesOf(map: YAMLMap.Parsed, key: string): Place[] {
+function placesOf(map: YAMLMap.Parsed, key: string): EntryInSection[] {
   return [
     ...map.items.flatMap((entry) => (nameOf(entry).toLowerCase() === key ? { map, entry } : [])),
     ...sectionsOf(map, key).flatMap(({ entry, rest }) =>
@@ -77,7 +77,7 @@ function endOf(text: string, node: ParsedNode): number {
 const indentOf = (text: string, { range: [start] }: ParsedNode) =>
   ' '.repeat(text.slice(text.lastIndexOf('\n', start) + 1, start).replace('\ufeff', '').length)
 
-function replacing(text: string, { map, entry }: Place, key: string, value: string): Splice {
+function replacing(text: string, { map, entry }: EntryInSection, key: string, value: string): Splice {
   const old = entry.value
   const indent = map.flow === true ? null : indentOf(text, map)
   const put = spelled(key, value, indent, isScalar(old) && old.tag === undefined ? old.type : undefined)

@@ -49,7 +49,6 @@ async function retire(context: ReplaceContext, member: string): Promise<{ isDone
 async function retireOn(context: ReplaceContext, host: Host, member: string): Promise<string[]> {
   const { spec } = host
   const answer = orNull(context, () => runOk(context, host, bootId()))
-  answer.catch(() => undefined)
   if ((await Promise.race([answer, context.sleep(answerMs).then(() => null)])) === null)
     throw stuck('the login to its host failed')
   // Its address or its login may lead to another host by now, even to a member.

@@ -5,7 +5,7 @@ import { turnOf } from '../../cluster/turn.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import { done, notYet, readsOnly, type Step } from '../../step/step.ts'
-import { askedOf, type RestartFacts } from './facts.ts'
+import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
 import { askedNodes } from './install-files.ts'
 
 /** For a member that catches up, with the leader's P2P wait (node.md: P2P wait). */
@@ -35,8 +35,7 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
       )
     const left = askedNodes(context, leader).filter(({ spec }) => mustMove || !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]
-    const { binary, image } = askedOf(context)
-    if (next !== undefined && (binary ?? image) !== undefined) await beforeNewBuild(context, cluster)
+    if (next !== undefined && hasNewBuild(context)) await beforeNewBuild(context, cluster)
     if (next?.spec.name === leader) await beforeLeaderLeaves(context, cluster)
     const turn = await turnOf(context, next ?? null, leader, context.source)
     const reboots = reboot && next !== undefined && !over.includes(next.spec.name)
