@@ -2,8 +2,8 @@ import { provable } from '../../machine/proof/prove.ts'
 import { upgrade as searched } from '../../machine/proof/upgrade.ts'
 import { type UpgradeStep, upgradeMachine, upgradeVersion } from '../../machine/upgrade.ts'
 import { check } from '../../steps/upgrade/check.ts'
-import { evidenceWithDowngrade } from '../../steps/upgrade/downgrade.ts'
 import { endUpgrade } from '../../steps/upgrade/end.ts'
+import { collectEvidence } from '../../steps/upgrade/evidence.ts'
 import type { UpgradeFacts } from '../../steps/upgrade/facts.ts'
 import { installVersion } from '../../steps/upgrade/install.ts'
 import { awaitBlock, switchVersion } from '../../steps/upgrade/switch.ts'
@@ -27,7 +27,7 @@ export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
     check,
     installVersion,
     tryVersion,
-    collectEvidence: evidenceWithDowngrade,
+    collectEvidence,
     switchVersion,
     awaitBlock,
     endUpgrade,

@@ -4,6 +4,7 @@ import { inspectSurroundings, surroundingFindings } from '../../check/preflight/
 import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
 import { untriedStopRows } from '../../cluster/member/trial/stop.ts'
 import { imageRow } from '../../cluster/member/version/choose-images.ts'
+import { downgradeRows } from '../../cluster/member/version/downgrade.ts'
 import { clientChangeInWords, specForecast } from '../../cluster/member/version/install-clients.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { specRows } from '../../evm/upgrade/spec-rows.ts'
@@ -85,6 +86,7 @@ async function nodeRows(context: UpgradeContext): Promise<Rows> {
   const { binary, image = '' } = askedOf(context)
   const { height } = fact(context, 'tryVersion')
   return [
+    ...(await downgradeRows(context, [context.source], fact(context, 'installVersion').image?.pinned)),
     ...(await (binary === undefined ? imageRows(context, image) : binaryRows(context, binary))),
     ['trial', `it knows the unit's flags; both versions read a copy of the store, at block ${height}`],
   ]
