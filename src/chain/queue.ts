@@ -2,6 +2,7 @@ import { reads, script } from '../base/command.ts'
 import {
   countQueue,
   queueBytesMax,
+  readQueue,
   type StoreFiles,
   surveyTables,
   type TableSurvey,
@@ -61,3 +62,7 @@ export async function queuedTransactions(
   if (survey === undefined || !('unknown' in survey)) return countQueue(files, survey).catch(unknownBy)
   return countQueue(files).catch((thrown: unknown) => ({ ...unknownBy(thrown), wasForeseen: true }))
 }
+
+/** The same transactions in base64, oldest first. */
+export const queueOf = (context: CommonContext, host: Host): Promise<string[] | Unknown> =>
+  readQueue(filesOn(context, host)).catch(unknownBy)

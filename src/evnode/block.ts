@@ -68,6 +68,13 @@ export function blockOf(answer: unknown): Block | undefined {
   }
 }
 
+/** The transactions in a GetBlock answer, in base64; undefined when the answer has no block. */
+export function transactionsOf({ block }: Json): string[] | undefined {
+  if (!isObject(block)) return undefined
+  const listed = isObject(block['data']) ? block['data']['txs'] : []
+  return Array.isArray(listed) ? listed.filter((one) => typeof one === 'string') : []
+}
+
 /** The header in a GetBlock answer (parsed JSON), or undefined when the answer has another shape (node.md: RPC). */
 export function headerOf(answer: unknown): Header | undefined {
   const block = isObject(answer) ? answer['block'] : undefined

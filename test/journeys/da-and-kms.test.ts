@@ -21,6 +21,7 @@ import { scratch } from '../journal/scratch.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
+import { repairsWithQueue } from '../site/old-queue.ts'
 import { check, expectExit, expectReport, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
 import { onLab, onlyIf } from '../site/set-ups.ts'
 import { invocationOn, onAll, runOnHost } from '../site/site.ts'
@@ -157,6 +158,10 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
     expect(withKeyFile(lab)).toEqual(setUp === 'kms' ? [] : lab.names)
     await includesHead(lab)
   })
+
+  stage("a repair sends on what only the queue of a member's old store has", (lab) =>
+    repairsWithQueue(lab, 'var/lib/ev-node', lab.txUrl ?? ''),
+  )
 
   stage('DA prunes: a member follows it after a restart without evha', async (lab) => {
     expect(await daBecomes(lab, { window })).toBeGreaterThan(window)

@@ -327,6 +327,7 @@ export class Evha implements Watcher {
           },
           namespace: () => asked(() => ({ header: sim.chain.namespace, data: sim.chain.namespace })),
           netInfo: unmodelled,
+          transactions: (heights) => Promise.all(heights.map(() => asked(() => []))),
           peerAddresses: () => asked(() => []),
         }
       },

@@ -4,7 +4,7 @@ import { crc32c } from '../../../src/evnode/store/reading.ts'
 import type { Change } from './batch.ts'
 
 /** The real node keeps its own keys below this prefix. */
-const ownPrefix = '/0/'
+const ownPrefix = /^\/0\//
 
 /**
  * The changes in a log of the real database's format, which evha leaves in a store (node.md: Memtable log). As there,
@@ -18,8 +18,8 @@ export function changesInLeftLog(path: string): Change[] {
     if (entry === undefined || entry.valueEnd + 4 > log.length) return []
     const { key, valueAt, valueEnd } = entry
     if (crc32c(log.subarray(at, valueEnd)) !== log.readUInt32BE(valueEnd)) return []
-    if (!key.startsWith(ownPrefix)) return changes
-    changes.push({ key: key.slice(ownPrefix.length), value: log.subarray(valueAt, valueEnd) })
+    if (!key.startsWith('/')) return changes
+    changes.push({ key: key.replace(ownPrefix, ''), value: log.subarray(valueAt, valueEnd) })
     at = valueEnd + 4
   }
 }

@@ -1,4 +1,4 @@
-import { type Block, blockOf } from '../block.ts'
+import { type Block, blockOf, transactionsOf } from '../block.ts'
 import { type Json, objectOr } from '../json.ts'
 import { type ChainState, counterIn, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from './answers.ts'
 import { exchange, type NoAnswer, type Open, opened, withoutEmpty } from './exchange.ts'
@@ -39,6 +39,8 @@ export interface NodeRpc {
   block(height: number): Promise<Answer<Block> | Missing>
   /** The same for many heights over one stream; the time limit holds for each answer. */
   blocks(heights: readonly number[]): Promise<readonly (Answer<Block> | Missing)[]>
+  /** The transactions of many blocks, in base64. */
+  transactions(heights: readonly number[]): Promise<readonly (Answer<readonly string[]> | Missing)[]>
   /** A number in the store's metadata; see `counterKeys`. `missing` until the node has set it. */
   counter(key: string): Promise<Answer<number> | Missing>
   /** Namespaces of the running process: 29 bytes each, hex without 0x. */
@@ -63,7 +65,8 @@ export function nodeRpc(open: Open, options: RpcOptions): NodeRpc {
   return {
     state: async () => known(await call('StoreService/GetState', {}, stateIn)),
     block: (height) => call('StoreService/GetBlock', { height: String(height) }, blockOf),
-    blocks: (heights) => blocksAt(open, options, heights),
+    blocks: (heights) => blocksAt(open, options, heights, blockOf),
+    transactions: (heights) => blocksAt(open, options, heights, transactionsOf),
     counter: (key) => call('StoreService/GetMetadata', { key }, counterIn),
     namespace: async () => known(await call('ConfigService/GetNamespace', {}, namespacesIn)),
     netInfo: async () => known(await call('P2PService/GetNetInfo', {}, netInfoIn)),
@@ -90,18 +93,19 @@ export async function ask<T>(
   return answer.kind === 'answer' ? answerIn(answer, path, read) : withoutEmpty(answer)
 }
 
-async function blocksAt(
+async function blocksAt<T>(
   open: Open,
   options: RpcOptions,
   heights: readonly number[],
-): ReturnType<NodeRpc['blocks']> {
+  read: (answer: Json) => T | undefined,
+): Promise<(Answer<T> | Missing)[]> {
   if (heights.length === 0) return []
   const opening = await opened(open, options)
   if (!('stream' in opening)) return heights.map(() => withoutEmpty(opening))
   const path = 'StoreService/GetBlock'
   const bodies = heights.map((height) => JSON.stringify({ height: String(height) }))
   const asked = { path: `/evnode.v1.${path}`, bodies, timeoutMs: options.timeoutMs }
-  const answers = await postAll(opening.stream, asked, (reply) => answerIn(reply, path, blockOf))
+  const answers = await postAll(opening.stream, asked, (reply) => answerIn(reply, path, read))
   return heights.map(
     (_, k) => answers[k] ?? { kind: 'closed', why: 'the connection ended before its answer' },
   )

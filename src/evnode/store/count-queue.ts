@@ -62,11 +62,15 @@ async function firstKeysOf(
 }
 
 /** How many different transactions wait in the queue. Throws Unreadable, and whatever `files` throws. */
-export async function countQueue(files: StoreFiles, survey?: TableSurvey): Promise<number> {
+export const countQueue = async (files: StoreFiles, survey?: TableSurvey): Promise<number> =>
+  (await readQueue(files, survey)).length
+
+/** The same transactions in base64, oldest first. */
+export async function readQueue(files: StoreFiles, survey?: TableSurvey): Promise<string[]> {
   try {
     const batches = (await queuedValues(files, survey)).map(transactionsIn)
     if (batches.includes(undefined)) throw new Unreadable('an entry of the queue is not a batch')
-    return new Set(batches.flatMap((batch) => batch ?? []).map((one) => one.toString('latin1'))).size
+    return [...new Set(batches.flatMap((batch) => batch ?? []).map((one) => one.toString('base64')))]
   } catch (thrown) {
     throw thrown instanceof RangeError ? new Unreadable('a file of the store is damaged') : thrown
   }
@@ -98,7 +102,8 @@ async function queuedValues(files: StoreFiles, survey: TableSurvey | undefined):
   for (const entry of entries ?? [])
     if (entry.key.startsWith(queuePrefix) && entry.version > (latest.get(entry.key)?.version ?? -1n))
       latest.set(entry.key, entry)
-  return run(valuesOf([...latest.values()].filter(({ kind }) => kind !== 'deleted')))
+  const waiting = [...latest.values()].filter(({ kind }) => kind !== 'deleted')
+  return run(valuesOf(waiting.toSorted((one, other) => (one.key < other.key ? -1 : 1))))
 }
 
 /** The lab's stand-in has other tables; at a clean stop it lists the values of its queue. */

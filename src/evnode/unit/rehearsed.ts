@@ -86,6 +86,8 @@ export function likeProduction(
 /** The one application whose transactions evha can write: its listener's flag, and its requests. */
 export const testApplication = {
   listener: 'kv-endpoint',
-  write: (key: string) => ({ method: 'POST', path: '/tx', body: `${key}=1` }) as const,
+  /** The body is the transaction as a block has it. */
+  send: (transaction: string) => ({ method: 'POST', path: '/tx', body: transaction }) as const,
+  write: (key: string) => testApplication.send(`${key}=1`),
   read: (key: string) => ({ method: 'GET', path: `/kv?key=${key}` }) as const,
 }

@@ -18,9 +18,12 @@ export async function eventsIn(
 const unitLines = 2_000
 
 /** The last events of a unit, over all its invocations. */
-export const eventsOfUnit = async (context: CommonContext, host: Host): Promise<readonly LogEvent[]> =>
-  readLog(await linesOfUnit(context, host))
+export const eventsOfUnit = async (
+  context: CommonContext,
+  host: Host,
+  lines = unitLines,
+): Promise<readonly LogEvent[]> => readLog(await linesOfUnit(context, host, lines))
 
 /** The same as text, with systemd's own lines. */
-export const linesOfUnit = (context: CommonContext, host: Host): Promise<string> =>
-  runOk(context, host, lastLogOf(host.spec.unit, unitLines))
+export const linesOfUnit = (context: CommonContext, host: Host, lines = unitLines): Promise<string> =>
+  runOk(context, host, lastLogOf(host.spec.unit, lines))

@@ -10,6 +10,7 @@ import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
 import { filesIn, findLacks } from './inspect.ts'
 import { markIn, readMark, renameDamaged, setAside, unmark } from './own-store.ts'
+import { saveQueue } from './queue.ts'
 import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 export const copyStore: Step<'copyStore', RepairFacts> = {
@@ -17,13 +18,14 @@ export const copyStore: Step<'copyStore', RepairFacts> = {
   plan: (context) => {
     const { name, paths } = memberOf(context).spec
     return [
-      `${name}: set its store aside in ${paths.evha}/old, install what it lacks of key, genesis and configuration`,
+      `${name}: save the transactions of its queue, set its store aside in ${paths.evha}/old, install what it lacks of key, genesis and configuration`,
       `copy the store of a follower to ${name}, from a snapshot that is taken while it runs, then again what changed meanwhile`,
     ]
   },
   precheck: mustHold,
   apply: async (context) => {
     const member = memberOf(context)
+    await saveQueue(context)
     // The Raft log belongs to the old store. Without this directory an interrupted repair is recognised.
     await runOk(context, member, moveRaftDirAside(member.spec, `${member.spec.paths.evha}/old/raft`))
     await runOk(context, member, setAside(member.spec, context.run, serviceUser(context, member.spec)))

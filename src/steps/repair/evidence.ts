@@ -90,12 +90,13 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
   },
 }
 
+const sendsOn = 'evha sends on those that no block has, or else keeps them in a file'
+
 /** A store's queue has what its node accepted as the leader and put into no block (node.md: Queue). */
 async function queueRow(context: RepairContext): Promise<readonly [string, string]> {
   const queued = await queuedTransactions(context, memberOf(context))
-  if (typeof queued !== 'number')
-    return ['its queue', `not counted (${queued.unknown}); transactions that wait there are lost`]
-  return ['its queue', queued === 0 ? 'empty' : `transactions that are lost with its store: ${queued}`]
+  if (typeof queued !== 'number') return ['its queue', `not counted yet (${queued.unknown}); ${sendsOn}`]
+  return ['its queue', queued === 0 ? 'empty' : `transactions: ${queued}; ${sendsOn}`]
 }
 
 type Next = Diagnosis & { readonly copyOn?: string; readonly donorRows?: DonorChoice['donorRows'] }

@@ -12,12 +12,16 @@ import type { RepairFacts } from './facts.ts'
 import { configKeptAt, holderOf } from './hold.ts'
 import { endLeading } from './led-client.ts'
 import { forgetThrough, markIn, readMark } from './own-store.ts'
+import { queueLeft, sendQueueOn } from './queue.ts'
 import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 
 export const letGo: Step<'letGo', RepairFacts> = {
   name: 'letGo',
   withoutLost: 'any',
-  plan: () => ['remove the files that only the repair needed; what was set aside stays'],
+  plan: () => [
+    "send on the transactions of a replaced store's queue that no block has",
+    'remove the files that only the repair needed; what was set aside stays',
+  ],
   apply: async (context) => {
     if (!hasMember(context)) {
       if (wasTouched(context)) await endCopies(context, othersOf(context), [])
@@ -36,7 +40,12 @@ export const letGo: Step<'letGo', RepairFacts> = {
     if (context.facts.seeBack?.isBack !== true || context.nodes.length < context.quorum) return {}
     const running = { ...context, nodes: [...othersOf(context), member] }
     // A client that has lost its data has another identity and no peers, and a new machine has no forwarders.
-    return { ...(await meshCluster(running, fact(context, 'check'))), ...(await installRouteAtEnd(running)) }
+    const joined = {
+      ...(await meshCluster(running, fact(context, 'check'))),
+      ...(await installRouteAtEnd(running)),
+    }
+    await sendQueueOn(context)
+    return joined
   },
   verify: async (context, measured) =>
     done({ ...measured, leftBehind: wasTouched(context) && hasMember(context) ? await leftOn(context) : [] }),
@@ -55,6 +64,7 @@ async function leftOn(context: RepairContext): Promise<string[]> {
   const isClientHeld = client !== null && (await fileExists(context, member, clientHoldPath(spec, client)))
   const clientAt = context.facts.healClient?.keptAt ?? ''
   return [
+    ...(await queueLeft(context)),
     ...(keptAt === ''
       ? []
       : [`${spec.name}: the store that it had, in ${keptAt}; delete it when nobody needs it`]),
