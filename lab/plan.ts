@@ -197,7 +197,7 @@ function machineText({ name, ssh, dir }: NonNullable<LabPlan['proxy']>): string 
 
 const trafficText = ({ proxy, txPort, evm }: LabPlan) =>
   proxy === undefined
-    ? ''
+    ? 'traffic: { proxies: [] }\n'
     : `traffic:\n  port: ${evm ? 8545 : txPort}\n  listen: ${proxy.address}:${txPort}\n  proxies:\n${machineText(proxy)}`
 
 const newChainText = ({ fast, daPort }: LabPlan) => `newChain:

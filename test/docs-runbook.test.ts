@@ -82,7 +82,7 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   ],
   'traffic.listen': ['where the proxies listen: a port, or `host:port`', '`traffic.port`'],
   'traffic.proxies': [
-    "the hosts that run [the proxy](how-it-works.md#the-proxy). Each has a `name`; one that is not a node's host also has `ssh`, and may have `paths`. `retired: true` [removes a proxy](operate.md#chores)",
+    "the hosts that run [the proxy](how-it-works.md#the-proxy). Each has a `name`; one that is not a node's host also has `ssh`, and may have `paths`. `retired: true` [removes a proxy](operate.md#chores). An empty list allows a migration without a proxy",
   ],
   'traffic.webSockets': [
     "`true` lets the wallets' proxy take WebSockets, in which [`finalized` ignores DA](wallets.md#finalized-and-safe)",

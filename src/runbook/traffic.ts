@@ -9,6 +9,8 @@ export interface Traffic {
   readonly isAsked: boolean
   /** null: no proxy. */
   readonly route: Route | null
+  /** The runbook has an empty list of proxies: the operator has chosen a cluster without one. */
+  readonly isDeclined?: true
   /** Names of the hosts in `hosts` whose execution clients join the members' mesh. */
   readonly fullNodes: readonly string[]
   /** Hosts of proxies and full nodes that are no members. Of a spec only name, ssh, address, paths and execution count. */
@@ -30,6 +32,9 @@ export interface Route {
   readonly retired?: readonly string[]
 }
 
+/** The section of a runbook whose operator has chosen a cluster without a proxy. */
+export const withoutProxy = 'traffic: { proxies: [] }'
+
 type Written = NonNullable<WrittenCluster['traffic']>
 
 export function trafficOf(
@@ -47,6 +52,7 @@ export function trafficOf(
       route !== null && nodes.some((node) => isClientPort(resolve(node), route.port))
         ? { ...route, forWallets: true }
         : route,
+    ...(traffic.proxies?.length === 0 ? { isDeclined: true } : {}),
     fullNodes: fullNodes.map(({ name }) => name),
     hosts: [...own, ...fullNodes].map(resolve),
   }

@@ -3,6 +3,7 @@ import { isMap, parseDocument, type Scalar, stringify } from 'yaml'
 import { defaults } from './defaults.ts'
 import type { NodePaths } from './node-spec.ts'
 import type { SshLogin } from './ssh-login.ts'
+import { withoutProxy } from './traffic.ts'
 
 /** One node of a new runbook; absent values are as in `node`. */
 export interface DraftNode {
@@ -57,6 +58,8 @@ export interface RunbookDraft {
   /** The application's port, null when none was found; on an EVM chain the addresses of its client's peers. */
   readonly traffic: { readonly port: number | null } | { readonly clientPeers: readonly string[] }
   readonly route?: DraftRoute
+  /** The operator has answered `none` for the proxy. */
+  readonly declinesProxy?: boolean
   readonly da: { readonly address: string; readonly namespace: string }
   /** The reason for the Raft timing. */
   readonly timing: string
@@ -154,11 +157,13 @@ function peersText({ own, others }: RunbookDraft['peers'], source: string): stri
 }
 
 /** What the operator has not named stands as a comment. */
-function trafficText({ traffic, route }: RunbookDraft, source: string): string {
+function trafficText({ traffic, route, declinesProxy }: RunbookDraft, source: string): string {
   const chosen =
     route && `# Users send to port ${route.listen} of the proxies.\n${plainRunbookText({ traffic: route })}`
   if ('port' in traffic) {
     if (chosen !== undefined) return chosen
+    if (declinesProxy)
+      return `# You chose no proxy, so transactions sent to ${source} are included only while ${source} leads (docs/users.md).\n${withoutProxy}\n`
     const port = traffic.port ?? 'PORT'
     return `# ${traffic.port === null ? 'assumed: the application takes transactions at a port; evha saw none' : `found: the application listens on port ${port}`}
 # Without a proxy, transactions sent to ${source} are included only while ${source} leads. Name a host for HAProxy:

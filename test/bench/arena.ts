@@ -265,6 +265,7 @@ ${names
   )
   .join('\n')}
 source: node-1
+traffic: { proxies: [] }
 window:
   soakSeconds: 3
 staging: true

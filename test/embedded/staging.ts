@@ -24,6 +24,7 @@ nodes:
 ${[1, 2, 3].map(node).join('')}source: stage-1
 raft: { port: ${raftPort} }
 p2p: { port: ${p2pPort} }
+traffic: { proxies: [] }
 window: { budgetSeconds: 15, soakSeconds: 2 }
 staging: true
 `

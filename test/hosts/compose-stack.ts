@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { loadRunbook } from '../../src/runbook/load.ts'
+import { withoutProxy } from '../../src/runbook/traffic.ts'
 import { recipe } from '../documented.ts'
 import { realNode, runOnHost, until } from '../site/site.ts'
 import { addressOf, type Hosts, hostsDir } from './hosts.ts'
@@ -169,7 +170,7 @@ export async function writeRunbook(hosts: Hosts, ...options: readonly string[]):
   const written = readFileSync(hosts.runbook, 'utf8')
   writeFileSync(
     hosts.runbook,
-    written.replace('staging: false', 'staging: true').replace(/soakSeconds: \d+/, 'soakSeconds: 3'),
+    `${written.replace('staging: false', 'staging: true').replace(/soakSeconds: \d+/, 'soakSeconds: 3')}${/^traffic:/m.test(written) ? '' : `${withoutProxy}\n`}`,
   )
 }
 

@@ -303,6 +303,7 @@ node:
 nodes:
 ${nodes.join('\n')}
 ${isBare ? `newChain:\nda: { address: "http://${addressOf('da')}:7980" }` : 'source: node-1'}
+traffic: { proxies: [] }
 copy:
   via: direct
 window:

@@ -1,7 +1,7 @@
 // Users of the test hosts' chain, and the real HAProxy for them on the host of DA.
 
 import { spawn } from 'node:child_process'
-import { appendFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { UsersCount } from '../../lab/users/users.ts'
@@ -18,7 +18,8 @@ export const txUrl = `http://${addressOf('da')}:9090/tx`
 export async function withRoute(hosts: Hosts, runbook = hosts.runbook): Promise<string> {
   const login = `host: ${addressOf('da')}, user: root, identityFile: ${hosts.dir}/operator_key, knownHostsFile: ${hosts.dir}/known_hosts`
   const section = `traffic:\n  port: ${hosts.application.name === 'evm' ? 8545 : 9090}\n  proxies:\n    - { name: edge, ssh: { ${login} } }\n`
-  for (const path of new Set([runbook, hosts.runbook])) appendFileSync(path, section)
+  for (const path of new Set([runbook, hosts.runbook]))
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/^traffic:.*\n( .*\n)*/m, '') + section)
   const fixed = await hosts.evha('check', runbook, '--fix', '--yes')
   if (fixed.code !== 0) throw new Error(`evha check --fix: ${fixed.stdout}${fixed.stderr}`)
   return fixed.stdout + fixed.stderr

@@ -227,6 +227,8 @@ export class SimNode implements Running {
     const [, id = '0', rewrites = '0'] = (content ?? '').split(' ')
     this.store = sim.chain.store(Number(id))
     this.#rewrites = Number(rewrites) + 1
+    // A simulated chain has no transactions, unless a day puts some into this queue.
+    if (!files.exists(`${lock}/MANIFEST`)) files.write(`${lock}/MANIFEST`, '{"queue":[]}')
     this.#save()
     this.up = true
     this.#log(`"level":"info","height":"${heightOf(this.store)}","message":"initialized state"`)

@@ -39,6 +39,7 @@ node:
 nodes:
 ${all.map((k) => `  - { name: node-${k}, ssh: root@10.0.0.${k}, address: 10.0.0.${k} }`).join('\n')}
 ${isBare ? 'newChain: {}\nda: { address: "http://127.0.0.1:7980", namespace: sim-ns }' : 'source: node-1'}
+traffic: { proxies: [] }
 copy: { via: ${nodes === 3 ? 'direct' : 'auto'} }
 window:
   budgetSeconds: 30

@@ -7,12 +7,12 @@ import { type InstalledProxy, inspectRoute, loginText, readRoute } from '../../t
 import type { FoundMembers } from './init-cluster.ts'
 import { heard, type Keys, logInToAll, type NamedHost, parseTarget } from './init-hosts.ts'
 
-/** Answers with a host's login, `nodes` or `none`. `missing` says why the cluster must have a proxy that evha has not found. */
-export type AskProxy = (port: number, missing?: string) => Promise<string>
+/** Answers with a host's login, `nodes` or `none`; undefined when nobody can be asked. `missing` says why the cluster must have a proxy that evha has not found. */
+export type AskProxy = (port: number, missing?: string) => Promise<string | undefined>
 
 export interface RouteOptions {
   readonly keys: Keys
-  readonly ask: AskProxy
+  ask(port: number, missing?: string): Promise<string>
   open(name: string, typed: string): Promise<NamedHost>
 }
 

@@ -60,7 +60,7 @@ export async function initRunbook(
   options: InitOptions,
   choose: ChooseUnit,
   ask?: PassphraseOf,
-  askProxy: AskProxy = () => Promise.resolve('none'),
+  askProxy: AskProxy = () => Promise.resolve(undefined),
   askDa: AskDa = () => Promise.resolve({}),
 ): Promise<InitResult> {
   refuseCount(options.peers.length)
@@ -75,9 +75,14 @@ export async function initRunbook(
   )
   const [source, ...peers] = named
   if (source === undefined) throw new Error('there is a source')
+  let declinesProxy = options.proxy === 'none'
   const routing: RouteOptions = {
     keys,
-    ask: async (port, missing) => options.proxy ?? askProxy(port, missing),
+    ask: async (port, missing) => {
+      const answer = options.proxy ?? (await askProxy(port, missing))
+      declinesProxy = answer === 'none'
+      return answer ?? 'none'
+    },
     open: (name, typed) => openNamed(name, typed, keys, ask),
   }
   try {
@@ -97,7 +102,8 @@ export async function initRunbook(
     const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
     const findings = { options, source: placed[0] ?? source, found, peers: seen, rttMaxMs }
     const { draft, warnings } = await withOwnDa(findings, draftOf(findings), askDa)
-    return written(findings, withRoute(draft, await newRoute(portIn(draft), named, routing)), warnings)
+    const routed = withRoute(draft, await newRoute(portIn(draft), named, routing))
+    return written(findings, declinesProxy ? { ...routed, declinesProxy } : routed, warnings)
   } finally {
     await Promise.all(named.map(({ remote }) => remote.close()))
   }

@@ -29,6 +29,7 @@ import { subjectOf } from '../../run/state/subject.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
 import { replayPacesIn, windowsIn } from '../../run/window/seen-windows.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
+import type { risks } from '../../step/risk.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { MigrationFacts, MigrationSteps } from '../../steps/migrate/facts.ts'
 import { killLeader, type RehearsedFailover } from '../../steps/migrate/rehearse/failover.ts'
@@ -171,7 +172,7 @@ async function once(
     }
     return users === undefined ? work() : underUsers(users, accepted, seen.users, options.stopNow, work)
   }
-  const confirmed = (...gates: (Gate | 'finality')[]): DriveOptions => ({
+  const confirmed = (...gates: (Gate | (typeof risks)[number])[]): DriveOptions => ({
     ...options,
     confirms: new Map(gates.map((gate) => [gate, runbook.chain])),
     approver: { ask: () => Promise.resolve('later') },
@@ -180,7 +181,7 @@ async function once(
   tell('a cutover that exceeds its downtime budget, and returns to the old sequencer')
   const unplanned = 'the cutover that exceeds its budget did not end as planned'
   await runs('returned', unplanned, async () => {
-    const end = await startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning)
+    const end = await startRun(migration, runbookPath, confirmed('cutover', 'commit', 'queue'), overrunning)
     // A stop that has failed leads back too.
     const { records } = readRun(findRun(options.stateDir, end.run))
     return endOfStep(records, 'stopSource') === null && end.outcome === 'returned'
@@ -190,7 +191,7 @@ async function once(
   seen.overrunMs = returnedAfter(seen.records, runbook.window.budgetSeconds)
   tell('the migration')
   await runs('migrated', 'the migration did not finish', () =>
-    resumeRun(seen.run, confirmed('cutover', 'commit')),
+    resumeRun(seen.run, confirmed('cutover', 'commit', 'queue')),
   )
   // A killed leader loses its last transactions, so nobody sends here.
   tell('a failover: the leader is killed')

@@ -96,9 +96,10 @@ export function stagingRunbook(
     da: daOf(0),
     copy: { ...copy, binary: true },
     window,
-    ...(proxy === null
-      ? {}
-      : { traffic: { port, listen: `127.0.0.1:${proxy}`, proxies: [{ name: 'stage-1' }] } }),
+    traffic:
+      proxy === null
+        ? { proxies: [] }
+        : { port, listen: `127.0.0.1:${proxy}`, proxies: [{ name: 'stage-1' }] },
   }
   return {
     text: plainRunbookText(written),

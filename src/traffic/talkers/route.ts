@@ -5,7 +5,7 @@ import { isLocalhost } from '../../evnode/config/listeners.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
 import { nodeCommand } from '../../evnode/unit/unit.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import type { Route } from '../../runbook/traffic.ts'
+import { type Route, withoutProxy } from '../../runbook/traffic.ts'
 import { type Finding, notes, warns } from '../../step/finding.ts'
 import { onEach, runOk, unlessUnread } from '../../step/run-command.ts'
 import type { Host, NodesContext } from '../../step/step.ts'
@@ -37,7 +37,7 @@ type Ports = readonly NamedPort[] | null
 const portsOf = (context: NodesContext, { host, config }: Intake): Promise<Ports> =>
   unlessUnread(async () => withPurposes(await openPortsOn(context, host), config))
 
-/** Who talks to the single sequencer, and what becomes of its users' transactions in a cluster. Never blocks. */
+/** Who talks to the single sequencer, and what becomes of its users' transactions in a cluster. */
 export async function talkerFindings(context: NodesContext, node: Intake): Promise<Finding[]> {
   const ports = await portsOf(context, node)
   const members = context.runbook.nodes.map(({ address }) => address)
@@ -56,7 +56,15 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
     'give them the addresses of the other members too, after the migration',
     talkers.join('; '),
   )
-  return [...(await warningsOf(context, node, ports)), ...(talkers.length === 0 ? [] : [listed])]
+  const found = (await warningsOf(context, node, ports)).map((one) => unlessChosen(context, one))
+  return [...found, ...(talkers.length === 0 ? [] : [listed])]
+}
+
+/** A migration does not make a cluster in which transactions strand, unless the runbook chooses that. */
+function unlessChosen({ runbook }: NodesContext, finding: Finding): Finding {
+  if (finding.id !== 'no-proxy' || runbook.traffic.isDeclined === true) return finding
+  const cure = `${finding.cure}. If your own load balancer follows the leader, or you accept this, write instead: ${withoutProxy}`
+  return { ...finding, level: 'blocks', cure }
 }
 
 /** How users reach a cluster. A route that the runbook lacks blocks, and then the advice to add a new one would be wrong. */

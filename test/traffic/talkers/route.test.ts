@@ -48,19 +48,19 @@ const checked = (context: StepContext, hasClient = false) =>
   talkerFindings(context, { host: context.source, config, hasClient })
 const routed = 'traffic: { port: 9090, listen: 80, proxies: [{ name: proxy, ssh: root@192.0.2.50 }] }'
 
-test('without a route the warning names the address, the talkers and the lines to write', async () => {
+test('without a route the blocker names the address, the talkers and the lines to write', async () => {
   const context = hostsWith({ 7331: ['127.0.0.1', '10.0.0.7'], 7676: ['192.0.2.2'], 9090: ['10.0.0.8'] })
   const what = 'transactions sent to 192.0.2.1:9090 are included only while node-1 leads'
   const [warning, note] = await checked(context)
-  expect(warning).toMatchObject({ level: 'warns', what, evidence: expect.stringContaining('10.0.0.8') })
+  expect(warning).toMatchObject({ level: 'blocks', what, evidence: expect.stringContaining('10.0.0.8') })
   expect(note?.evidence).toBe('RPC port 7331: 10.0.0.7; application port 9090: 10.0.0.8')
-  const more = /traffic: .*/.exec(warning?.cure ?? '')?.[0] ?? ''
+  const more = /traffic: .*?\] \}/.exec(warning?.cure ?? '')?.[0] ?? ''
   expect(runbookFromText(runbookText({ more }), 'x').traffic.route?.port).toBe(9090)
   expect(await routeNotes(context)).toEqual([what])
 })
 
 test('ports that cannot be read block nothing, and a chain with clients gets no such warning', async () => {
-  expect(await checked(hostsWith(null))).toMatchObject([
+  expect(await checked(hostsWith(null, 'traffic: { proxies: [] }'))).toMatchObject([
     {
       level: 'warns',
       what: 'transactions sent to node-1 are included only while node-1 leads',

@@ -259,8 +259,8 @@ async function askPeers(terminal: Terminal, beside = 1): Promise<string[]> {
   return peers
 }
 
-async function askProxy(terminal: Terminal, port: number): Promise<string> {
-  if (whyNotAsked(terminal) !== null) return 'none'
+async function askProxy(terminal: Terminal, port: number): Promise<string | undefined> {
+  if (whyNotAsked(terminal) !== null) return undefined
   talk([
     `Users send to port ${port} now. A cluster needs a proxy that follows its leader.`,
     `Name a host for it, or type none. Enter puts one on each node, at port ${besideNode(port)}.`,

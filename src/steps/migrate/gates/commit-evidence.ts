@@ -9,7 +9,7 @@ import { isRecent, measureAll } from '../cutover/round.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { planFields } from './plan-fields.ts'
 import { replayInWords, seconds } from './prediction.ts'
-import { queueInWords } from './queue.ts'
+import { queueInWords, queueRisk } from './queue.ts'
 import { shortHash } from './short-hash.ts'
 
 /** The commit gate: what the operator sees before the point of no return, while the chain is down. */
@@ -24,6 +24,7 @@ export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
     const { warm, queued } = fact(context, 'warmPeers')
     const { equal, manifestSha256, clients, replay } = fact(context, 'proveEqual')
     return done({
+      ...queueRisk(queued, hasClients(context)),
       roundAtMs,
       notes:
         typeof queued === 'number' && queued > 0
