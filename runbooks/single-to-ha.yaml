@@ -121,6 +121,9 @@ p2p:
 #   fullNodes:      # for an EVM chain instead: hosts whose execution clients take users' transactions
 #     - { name: rpc-1, ssh: root@192.0.2.40, address: 192.0.2.40 }
 
+# What the node's settings are that this evha does not know, such as those of a newer release. `evha check` prints this line.
+# settings: { indexer.api_key: secret, indexer.certificate: path }
+
 da:
   # Only for the throwaway chain of a rehearsal; a migration takes both from the source's configuration.
   # address: http://192.0.2.30:7980

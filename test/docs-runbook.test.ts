@@ -96,6 +96,9 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'da.waiveForcedInclusion': [
     'write your name here to migrate a chain with forced inclusion, and accept [very long failovers](da.md#forced-inclusion)',
   ],
+  settings: [
+    "what each of the node's [settings that evha does not know](migrate.md#a-setting-that-evha-does-not-know) is, by its dotted key: `plain`, `secret`, `endpoint`, `path` or `ownAddress`",
+  ],
   'execution.ethUrl': [
     "the JSON-RPC URL of the [execution client](evm.md), as seen from the node's host",
     asSource,

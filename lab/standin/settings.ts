@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { isAbsolute, join, resolve } from 'node:path'
+import { Secret } from '../../src/base/secret.ts'
 import { type NodeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs, durationText } from '../../src/evnode/config/go-duration.ts'
 import { configDocument, valueAt } from '../../src/evnode/config/text.ts'
@@ -34,6 +35,8 @@ export interface Settings {
   readonly daAttempts: number
   /** Where a follower begins to read DA; 0 leaves it to the store. */
   readonly daStartHeight: number
+  readonly txSignerKey: string
+  readonly txSignerToken: Secret | undefined
 }
 
 /**
@@ -46,6 +49,7 @@ export function loadSettings(flags: Flags, environment: StandinEnvironment): Set
   const config = read(yaml, flags)
   const document = configDocument(yaml)
   const value = (key: string, absent: string) => flags.config[key] ?? String(valueAt(document, key) ?? absent)
+  const txSignerToken = value('da.tx_signer.grpc_auth_token', '')
   const delayMs = durationMs(value('da.batch_max_delay', '0s')) ?? 0
   return {
     home,
@@ -64,6 +68,8 @@ export function loadSettings(flags: Flags, environment: StandinEnvironment): Set
     daDelayMs: delayMs > 0 ? delayMs : config.daBlockTimeMs,
     daAttempts: Number(value('da.max_submit_attempts', '30')),
     daStartHeight: Number(value('da.start_height', '0')),
+    txSignerKey: value('da.tx_signer.key_name', ''),
+    txSignerToken: txSignerToken === '' ? undefined : new Secret(txSignerToken),
   }
 }
 
@@ -89,6 +95,8 @@ function read(yaml: string, flags: Flags): NodeConfig {
 /** The checks a node makes before it opens anything (node.md: Refused settings). Throws NodeFailure. */
 export function validate({ config }: Settings): void {
   const invalid = (why: string) => new NodeFailure(`failed to validate node config: ${why}`)
+  if (!['disabled', 'all', 'metadata'].includes(config.pruningMode))
+    throw invalid(`invalid pruning mode: ${config.pruningMode}`)
   if (config.catchupTimeoutMs > 0 && config.raft.enable)
     throw invalid('catchup timeout and Raft consensus are mutually exclusive; disable one of them')
   if (config.promotable && config.raft.enable)

@@ -13,6 +13,7 @@ import { Logger } from './logger.ts'
 import { serveMetrics } from './rpc/metrics.ts'
 import { loadSettings } from './settings.ts'
 import { runSingle } from './single.ts'
+import { openTxSigner } from './tx-signer.ts'
 
 /** The time limit for a stopping process (node.md: Stop). */
 const shutdownMs = 10_000
@@ -30,6 +31,10 @@ export async function start(flags: Flags, environment: StandinEnvironment): Prom
   const dataNamespace = `0x${namespaceHexOf(config.daDataNamespace || config.daNamespace)}`
   log.info('namespaces', { headerNamespace, dataNamespace })
   const node = openNode(flags, settings, environment, log)
+  await openTxSigner(node).catch((thrown: unknown) => {
+    node.store.close()
+    throw thrown
+  })
   serveMetrics(node)
   const stop = new AbortController()
   const tooLate = new Promise<never>((_, reject) => {

@@ -13,7 +13,7 @@ import type { MeasuredLink } from '../evnode/config/timing.ts'
 import type { RefusedBlock } from '../evnode/log/state-seen.ts'
 import type { Binary } from '../host/binary.ts'
 import type { GuardStatus } from '../host/guard/guard-status.ts'
-import type { LostFile } from '../host/guard/lost-start-files.ts'
+import type { ChangedFiles, LostFile } from '../host/guard/lost-start-files.ts'
 import type { Unmeasured } from '../host/measured.ts'
 import type { HostResources } from '../host/resources.ts'
 import type { UnitState } from '../host/systemd/systemd.ts'
@@ -159,6 +159,8 @@ export interface NodeSnapshot extends NodeStanding {
   readonly unmounted: Measured<readonly Unmounted[]>
   readonly da: Measured<DaAnswers>
   readonly lostFiles: Measured<readonly LostFile[]>
+  /** Absent when `lostFiles` is unknown. */
+  readonly changedFiles?: ChangedFiles
   /** What `tryGuardOnDa` says; '' for a member that does not vote. */
   readonly guardOnDa: Measured<string>
   readonly daStart: Measured<DaStart>

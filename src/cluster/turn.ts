@@ -4,6 +4,7 @@ import { unitStateOn } from '../host/systemd/unit-state.ts'
 import type { Head } from '../step/facts.ts'
 import { stuck } from '../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../step/step.ts'
+import { refuseStopWithoutReturn } from './member/start-needs.ts'
 
 /** The node whose turn it is, in a procedure that takes one node after the other. */
 export interface Turn {
@@ -16,7 +17,7 @@ export interface Turn {
   readonly noted: Head
 }
 
-/** The state of a node right before its turn; when none is left, the head comes from `through`. */
+/** The state of a node right before its turn; when none is left, the head comes from `through`. Throws where it could not start again. */
 export async function turnOf(
   context: CommonContext,
   next: Host | null,
@@ -27,7 +28,10 @@ export async function turnOf(
   const noted = await headOf(context, host)
   if (noted === null) throw stuck(`${host.spec.name}: its RPC does not report its head`)
   if (next === null) return { next: null, led: false, invocation: '', noted }
-  const { invocation } = await unitStateOn(context, next)
+  const [{ invocation }] = await Promise.all([
+    unitStateOn(context, next),
+    refuseStopWithoutReturn(context, next),
+  ])
   return { next: next.spec.name, led: next.spec.name === leader, invocation, noted }
 }
 

@@ -124,7 +124,7 @@ export function intoVolume(container: Container, dir: string): string {
 
 /** A flag that names a file with a secret. */
 export const secretFlag =
-  /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|^--?evm\.jwt-secret-file$/
+  /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|\.tx_signer\.passphrase_file$|^--?evm\.jwt-secret-file$/
 
 /** An entrypoint may have made such a file at its first start, and would make another in a new container. */
 export const secretsInNoVolume = ({ argv, mounts, workingDirectory }: Container): string[] =>

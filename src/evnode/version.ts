@@ -174,6 +174,9 @@ export function versionInWords(build: Build): string {
 /** Older builds also fall back to HTTP, but then read nothing from DA (node.md: Polling DA). */
 export const pollsSince = 'v1.1.4'
 
+/** From this release on evha runs a cluster with `da.tx_signer`. Its flags show it, also without a stamp. */
+export const txSignerSince = 'v1.5.2'
+
 /** Whether a build follows DA without a WebSocket. */
 export const canPoll = (build: Build): boolean => isAtLeast(build, pollsSince)
 

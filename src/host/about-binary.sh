@@ -2,7 +2,7 @@
 . node-facts.sh
 . other-owner.sh
 . program-bytes.sh
-# `about_binary FILE` prints `key value` lines.
+# `about_binary FILE` prints `key value` lines; with $prints_defaults also the help of `start`, a line `--`, and a new evnode.yaml.
 about_binary() {
   if [ -f "$1" ]; then echo "binary $(program_digest "$1")"; fi
   [ -x "$1" ] || return 0
@@ -25,4 +25,13 @@ about_program() {
   for flag in $asked_flags; do
     case $help in *"--$flag "*) echo "flag $flag" ;; esac
   done
+  [ -z "${prints_defaults:-}" ] || print_defaults "$@"
+}
+# Some settings have no flag, so only the file that `init` writes has their defaults.
+print_defaults() {
+  printf '%s\n--\n' "$help"
+  fresh=$(mktemp -d)
+  [ "$1" != runuser ] || chown "$3" "$fresh"
+  if timeout 30 "$@" init --home "$fresh" > /dev/null 2>&1; then find "$fresh" -name evnode.yaml -type f -exec head -c 1000000 {} + || :; fi
+  rm -rf -- "$fresh"
 }

@@ -1,4 +1,6 @@
 import { reads, script } from '../base/command.ts'
+import { configValues } from '../evnode/config/text.ts'
+import { defaultsIn } from '../evnode/config/unknown.ts'
 import { runOk } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 
@@ -17,6 +19,25 @@ export const inspectBinary = (path: string) =>
 
 export const binaryOn = async (context: CommonContext, host: Host, path: string): Promise<Binary> =>
   readBinary(await runOk(context, host, inspectBinary(path)))
+
+export const inspectDefaults = (path: string) =>
+  reads(
+    `ask ${path} for its defaults`,
+    script('. about-binary.sh\nprints_defaults=yes\nabout_binary "$1"', path),
+    {
+      timeoutMs: 90_000,
+    },
+  )
+
+/** The default of each setting that the binary names, by dotted key. */
+export async function defaultsOf(
+  context: CommonContext,
+  host: Host,
+  path: string,
+): Promise<ReadonlyMap<string, string>> {
+  const [help = '', fresh = ''] = (await runOk(context, host, inspectDefaults(path))).split(/^--$/m)
+  return new Map([...defaultsIn(help), ...configValues(fresh)])
+}
 
 export function readBinary(text: string): Binary {
   const lines = text.split('\n').map((line) => {

@@ -187,6 +187,7 @@ function resolveNode(written: WrittenCluster, node: WrittenNode): NodeSpec {
     paths: { ...defaults.paths, ...written.paths, ...written.node?.paths, ...node.paths },
     ...executionOf(written, node),
     ...(Object.keys(da).length === 0 ? {} : { da }),
+    ...(written.settings === undefined ? {} : { settings: written.settings }),
     ...(common.remedies === false ? { remedies: false } : {}),
   }
 }

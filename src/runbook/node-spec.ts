@@ -10,6 +10,8 @@ export interface NodePaths {
   readonly run: string
 }
 
+export const settingKinds = ['plain', 'secret', 'endpoint', 'path', 'ownAddress'] as const
+
 /** One node with every default resolved. All paths are absolute. */
 export interface NodeSpec {
   readonly name: string
@@ -42,6 +44,8 @@ export interface NodeSpec {
   readonly execution?: ExecutionPlace
   /** Its way to DA by the runbook; absent fields are as on the node whose configuration it gets. */
   readonly da?: OwnDa
+  /** What the runbook says of the node's settings that evha does not know, by dotted key. */
+  readonly settings?: Readonly<Record<string, (typeof settingKinds)[number]>>
   /** False: its guard leaves the member alone while blocks come. */
   readonly remedies?: boolean
 }

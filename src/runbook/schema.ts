@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { type AnyHookName, allHookNames } from '../base/names.ts'
 import { runbookLimits } from './defaults.ts'
+import { settingKinds } from './node-spec.ts'
 import { sshKeys, sshLogin } from './ssh-login.ts'
 import {
   absolutePath,
@@ -182,6 +183,11 @@ const da = z.strictObject({
   waiveForcedInclusion: waivedBy,
 })
 
+const settings = z.record(
+  z.string().toLowerCase(),
+  z.enum(settingKinds, { error: 'must be plain, secret, endpoint, path or ownAddress' }),
+)
+
 const copyVia = z.enum(['auto', 'direct', 'relay'], {
   error: 'must be auto, direct (from host to host) or relay (through this workstation)',
 })
@@ -226,6 +232,7 @@ export const runbookSchema = z.strictObject({
   p2p: section(p2p),
   traffic: section(traffic),
   da: section(da),
+  settings: section(settings),
   execution: section(execution),
   copy: section(copy),
   window: section(window),
@@ -249,6 +256,7 @@ export const clusterSchema = z.object(
     p2p: true,
     traffic: true,
     execution: true,
+    settings: true,
     paths: true,
   }).shape,
 )

@@ -65,6 +65,7 @@ const gates = [
   'save',
   'downgrade',
   'finality',
+  'queue',
 ].map((gate) => `${gate}=`)
 const values: readonly Typed[] = [
   { words: ['evha', 'completion', ''], expected: ['bash', 'zsh', 'fish'] },

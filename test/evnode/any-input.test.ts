@@ -15,6 +15,7 @@ import {
   type Header,
   headerOf,
   libp2pPublicKey,
+  transactionsOf,
   verifySignature,
 } from '../../src/evnode/block.ts'
 import { clientNeeds, flagsMatching, isolatedWords, ownClientWords } from '../../src/evnode/client-command.ts'
@@ -35,7 +36,7 @@ import {
   polledAddress,
   pollingLogsKey,
 } from '../../src/evnode/config/da-polling.ts'
-import { unitOverrides } from '../../src/evnode/config/effective.ts'
+import { unitOverrides, workingDirectory } from '../../src/evnode/config/effective.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
@@ -51,6 +52,8 @@ import { configProblems } from '../../src/evnode/config/problems.ts'
 import { withKeyIn } from '../../src/evnode/config/raft-changes.ts'
 import { settingText, typedWord } from '../../src/evnode/config/scalar.ts'
 import { configValues, givenText, shownValue, withValuesOf } from '../../src/evnode/config/text.ts'
+import { keyringOnly } from '../../src/evnode/config/tx-signer.ts'
+import { defaultsIn, isDefault } from '../../src/evnode/config/unknown.ts'
 import { withVariablesAsFlags } from '../../src/evnode/config/variables.ts'
 import { type Container, homeIn, keptIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
@@ -63,6 +66,7 @@ import {
   explainError,
   isDiskFull,
   lacksResources,
+  lacksTxSigner,
   memberNeverIn,
   storeIsBroken,
   storeIsForked,
@@ -394,6 +398,15 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['lastWordsIn', lastWordsIn, log],
   ['failureIn', failureIn, 'ev-node.service: Main process exited, code=killed, status=9/KILL'],
   ['endingIn', endingIn, log],
+  ['lacksTxSigner', lacksTxSigner, 'query DA signer account'],
+  ['defaultsIn', defaultsIn, '  --evnode.a.b duration   a wait (default 1s)'],
+  ['isDefault', (text) => isDefault(text, '1s'), '1000ms'],
+  [
+    'keyringOnly',
+    (text) => keyringOnly(text, { address: '', keyringDir: text, backend: '', passphraseFile: '' }),
+    '/h',
+  ],
+  ['workingDirectory', (text) => workingDirectory(parseUnit(text)), '[Service]\nWorkingDirectory=/a'],
   ['lacksResources', lacksResources, 'fatal error: runtime: out of memory'],
   ['refusedSignatureIn', refusedSignatureIn, 'failed to sign header: denied'],
   ['aloneUnit', (text) => aloneUnit(parseUnit(text), onTrial), unit],
@@ -464,6 +477,7 @@ test.each(parsers)('%s answers or refuses, whatever it is given', (_name, parse,
 describe('answers over the wire', () => {
   const readers = {
     blockOf,
+    transactionsOf,
     headerOf,
     stateIn,
     namespacesIn,
@@ -599,6 +613,7 @@ const within: Readonly<Record<string, string>> = {
   namesOwnAddress: 'raftUnit',
   movedAddress: 'movedListeners',
   maySetSetting: 'mayHaveSettingVariables',
+  afterProgram: 'withVariablesAsFlags',
   keyOfVariable: 'withVariablesAsFlags',
   flagOfVariable: 'withVariablesAsFlags',
   settingVariables: 'unitOverrides',

@@ -4,7 +4,6 @@ import { differenceInWords } from '../../src/check/preflight/starts/changes.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { effectiveConfig } from '../../src/evnode/config/effective.ts'
 import { movedListeners } from '../../src/evnode/config/listeners.ts'
-import { configProblems } from '../../src/evnode/config/problems.ts'
 import { configValues } from '../../src/evnode/config/text.ts'
 import { withVariablesAsFlags } from '../../src/evnode/config/variables.ts'
 import { variablesOf } from '../../src/evnode/unit/environment.ts'
@@ -85,9 +84,7 @@ test("the token of DA's signer is a secret in a flag, in a unit and in a diff", 
     JSON.stringify([nodeCommand(unit).flags.map(({ value }) => value), text, moved, merged.diff]),
   ).not.toContain('hidden')
   expect(merged.text).toContain('grpc_auth_token: hidden')
-  expect(configProblems(readConfig(merged.text))).toContainEqual(
-    expect.objectContaining({ blocks: true, problem: 'da.tx_signer.enabled is true' }),
-  )
+  expect(readConfig(merged.text).txSigner).toMatchObject({ keyringDir: 'keys', backend: 'file' })
 })
 
 test('the value of a setting that evha does not know is in no diff, no open unit and no rehearsal', () => {

@@ -23,7 +23,8 @@ echo secret > passphrase && chmod 640 passphrase
 echo 'key: value' > home/config/evnode.yaml
 echo '{}' > home/config/signer.json
 : > raft
-printf '%s\\n' '#!/bin/sh' "echo EnvironmentFiles=$PWD/env 'ExecStart={ argv[]=node --pass=$PWD/passphrase $home/config/signer.json ; }'" > bin/systemctl
+printf '%s\\n' '#!/bin/sh' "echo EnvironmentFiles=$PWD/env 'ExecStart={ argv[]=node --pass=$PWD/passphrase $home/config/signer.json ; }'" "cat $PWD/shown" > bin/systemctl
+: > shown
 chmod +x bin/systemctl
 PATH=$PWD/bin:$PATH
 evha() { bash -c "$EVHA" bash "$1" "$unit" "$home" "$dropIns" "$volatile"; }
@@ -61,7 +62,7 @@ test('a restore brings back content and mode, and keeps what was left', () => {
   ])
 })
 
-test('an edited file gets a new copy', () => {
+test('an edited file gets a new copy once the node has started with it', () => {
   const edited = 'echo C=3 >> env; keep_good_copies; rm env; evha restore > /dev/null; cat env'
   expect(after(edited)).toEqual(['A=1', 'B=2', 'C=3'])
 })
@@ -69,6 +70,29 @@ test('an edited file gets a new copy', () => {
 test('a member that has started and works without the last line of its unit has lost nothing', () => {
   const restarted = "sed -i '$d' u.service; touch -d '1 hour ago' u.service; : > run/booted; keep_good_copies"
   expect(after(`${restarted}; lost`)).toEqual([])
+})
+
+/** The node has started a minute ago, so every file is younger; and the guard has its copies. */
+const running = `date -d '1 minute ago' '+ExecMainStartTimestamp=%a %F %T %Z' > shown; echo "FragmentPath=$PWD/u.service" >> shown`
+const edit = 'echo "pruning_mode: enabled" >> home/config/evnode.yaml'
+
+test.each([
+  [':', []],
+  [edit, ['untried home/config/evnode.yaml']],
+  ['echo other > passphrase; touch -d 2001-01-01 passphrase', ['untried passphrase']],
+  ['echo LimitNOFILE=9 >> u.service', ['untried u.service']],
+  ["printf '[Service]\\nRestart=always\\n' >> u.service", []],
+  [`${edit}; evha begins; evha passed`, []],
+  [`${edit}; evha begins; evha passed; ${edit}`, ['untried home/config/evnode.yaml']],
+  [`${edit}; evha begins; ${edit}; evha passed`, ['untried home/config/evnode.yaml']],
+  [`${edit}; evha begins; printf no | evha failed`, ['refused home/config/evnode.yaml', 'why no']],
+])('after `%s` beside a running node, evha finds %j', (change, found) => {
+  expect(after(`${running}; ${change}; keep_good_copies; lost`)).toEqual(found)
+})
+
+test('a file with which no node has run does not replace the good copy', () => {
+  const lost = 'keep_good_copies; rm home/config/evnode.yaml; evha restore > /dev/null'
+  expect(after(`${running}; ${edit}; ${lost}; cat home/config/evnode.yaml`)).toEqual(['key: value'])
 })
 
 test('neither the key nor the permit comes back, and only root reaches the copies', () => {

@@ -23,6 +23,9 @@ export function slowDaServer(daPort: number): Server {
       calls.manner = { ...calls.manner, ...objectOr(text) }
       return [200, JSON.stringify(calls.manner)]
     }
+    // An endpoint that only reads, as beside `da.tx_signer`.
+    if (request.url === '/reads-only' && /"(blob\.Submit|state\.\w+)"/.test(text))
+      return [401, 'Unauthorized\n']
     const second = Math.floor(performance.now() / 1_000)
     counted = { second, requests: second === counted.second ? counted.requests + 1 : 1 }
     const { perSecondMax } = calls.manner

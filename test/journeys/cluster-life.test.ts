@@ -5,11 +5,13 @@ import { expect } from 'vitest'
 import { buildText } from '../builds.ts'
 import { recipe } from '../documented.ts'
 import { writes } from '../fixes.ts'
+import { withChangedSettings } from '../hosts/changed-settings.ts'
 import { writeRunbook } from '../hosts/compose-stack.ts'
 import { changesOf, filesOf } from '../hosts/files.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf } from '../hosts/hosts.ts'
+import { withTxSigner } from '../hosts/tx-signer.ts'
 import { withoutRunbook } from '../hosts/without-runbook.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -36,10 +38,15 @@ const setUps = {
   evm: onHosts(5, { evm: true }),
   'other-state': onHosts(3, {}),
   moved: onHosts(3, { intake: '127.0.0.1:9090' }),
+  'tx-signer': onHosts(3, { slowDa: {} }),
+  'tx-signer-compose': onHosts(3, { compose: true }),
+  settings: onHosts(3, {}),
 }
 
 journey('cluster life', { setUps }, (stage, setUp) => {
   if (setUp === 'moved') return withoutRunbook(stage)
+  if (setUp.startsWith('tx-signer')) return withTxSigner(stage, setUp !== 'tx-signer')
+  if (setUp === 'settings') return withChangedSettings(stage)
   if (setUp === 'new-chain') {
     stage(
       'no node starts before the gate of a bootstrap, and an abort leaves nothing',

@@ -8,7 +8,7 @@ import { surveyHost } from '../../src/check/preflight/survey.ts'
 import { findFiles } from '../../src/cluster/member/missing-files.ts'
 import { findSharers } from '../../src/cluster/member/version/shared-files.ts'
 import { askedFlags, neededFlags } from '../../src/evnode/version.ts'
-import { inspectBinary } from '../../src/host/binary.ts'
+import { inspectBinary, inspectDefaults } from '../../src/host/binary.ts'
 import { inspectSize } from '../../src/host/data-bytes.ts'
 import { listPermitUsers } from '../../src/host/fence/own-paths.ts'
 import { pauseDa } from '../../src/host/guard/member-guard.ts'
@@ -60,6 +60,10 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
   return new Map<string, Model>([
     [textOf(surveyHost(spec)), survey],
     [textOf(inspectBinary(spec.binary)), binaryThere],
+    [
+      textOf(inspectDefaults(spec.binary)),
+      () => ok('  --evnode.indexer.depth uint   how deep (default 7)\n--\nindexer:\n  label: usual\n'),
+    ],
     [textOf(inspectReturn(spec)), comesBack],
     [textOf(inspectUpkeep(spec)), upkeep],
     [textOf(surveyResources(spec, '')), ground],

@@ -3,6 +3,7 @@ import { encodeHeaderBlob } from '../../../src/evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import type { Item } from '../../da/blob-content.ts'
 import { textOf } from '../failure.ts'
+import { submitRoute } from '../tx-signer.ts'
 import { type DaBlob, mustPoll, submitBlobs } from './da-client.ts'
 import { type DaInclusion, submittedKeys as keys } from './da-inclusion.ts'
 import { subscribe } from './da-subscription.ts'
@@ -72,7 +73,7 @@ export class DaSubmitter {
   async #obstacle(): Promise<string | undefined> {
     const { environment, settings } = this.#node
     if (environment.privateNetwork) return 'connect: network is unreachable'
-    if (mustPoll(settings.config.daAddress)) return undefined
+    if (mustPoll(settings.config.daAddress) || settings.config.txSigner !== undefined) return undefined
     const probe = new AbortController()
     const hadWebSocket = await subscribe(settings.config, [], () => {}, probe.signal)
     probe.abort()
@@ -138,7 +139,7 @@ export class DaSubmitter {
     if (blobs.length > 0) {
       submitter.info(`submitting ${item === 'header' ? 'headers' : 'data'} to DA`, { count: blobs.length })
       if (this.#unreachable !== undefined) throw new Error(this.#unreachable)
-      const daHeight = await submitBlobs(settings.config, blobs, signal)
+      const daHeight = await submitBlobs(submitRoute(settings), blobs, signal)
       submitter.info('successfully submitted items to DA layer', { itemType: item, count: blobs.length })
       const sent = blocks.filter(({ transactions }) => item === 'header' || transactions.length > 0)
       this.#inclusion.noteSubmitted(

@@ -7,6 +7,7 @@ import { type Build, canPoll, knownVersion } from '../../evnode/version.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step/finding.ts'
 import type { Host } from '../../step/step.ts'
+import { signerFindings } from '../tx-signer.ts'
 import { askDa, type DaAnswers, type Submitter } from './answers.ts'
 import {
   cannotSubmit,
@@ -63,6 +64,7 @@ export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
     return isDenied(head) && token[0]?.id === 'da-token-expired' ? token : [unread(answers, head, change)]
   return [
     ...(submit.kind === 'ok' ? [] : [unwritten(spec, route, submit, change)]),
+    ...(answers.signer === undefined ? [] : signerFindings(spec.name, answers.signer)),
     ...token,
     ...certificate,
     ...(answers.endsSubscriptions === true ? [unfollowed(answers)] : []),

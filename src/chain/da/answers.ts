@@ -7,6 +7,7 @@ import type { Answer } from '../../evnode/rpc/rpc.ts'
 import { whyNoLink } from '../../host/links.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
+import { askSigner, type SignerAnswer } from '../tx-signer.ts'
 import { certificateEndsMs } from './certificate-end.ts'
 import type { Limit } from './request-limit.ts'
 import { type DaContext, daBy } from './route.ts'
@@ -16,7 +17,13 @@ export type Submitter = DaRoute &
   Partial<
     Pick<
       NodeConfig,
-      'blockTimeMs' | 'lazyMode' | 'lazyIntervalMs' | 'daBatchMs' | 'daBlockTimeMs' | 'daHasFeeGranter'
+      | 'blockTimeMs'
+      | 'lazyMode'
+      | 'lazyIntervalMs'
+      | 'daBatchMs'
+      | 'daBlockTimeMs'
+      | 'daHasFeeGranter'
+      | 'txSigner'
     >
   >
 
@@ -47,6 +54,8 @@ export interface DaAnswers {
   /** null when the chain's pace is unknown, or another account pays. */
   readonly pays: SubmitPace | null
   readonly isGranted: boolean
+  /** With `da.tx_signer`. The DA node then only reads, so evha asks it for no submission and no funds. */
+  readonly signer?: SignerAnswer
   /** utia that the cluster was seen to spend in a day; absent until that is measured. */
   readonly spendsADay?: number
 }
@@ -75,17 +84,17 @@ async function askOnce(
   route: Submitter,
   isPatient: boolean,
 ): Promise<DaAnswers> {
-  const { daAddress, daAuthToken, daSigningAddresses, daTimeoutMs, daHasFeeGranter = false } = route
+  const { daAddress, daAuthToken, daSigningAddresses, daTimeoutMs, daHasFeeGranter = false, txSigner } = route
   const da = daBy(context, host, route, isPatient)
   const timed = async () => {
     const beganMs = context.now()
     return { head: await da.head(), ms: context.now() - beganMs }
   }
-  const accounts = daSigningAddresses.length === 0 ? [''] : daSigningAddresses
+  const accounts = txSigner ? [] : daSigningAddresses.length === 0 ? [''] : daSigningAddresses
   const [{ head, ms }, tip, submit, ownAccount, ...funds] = await Promise.all([
     timed(),
     da.tip(),
-    da.maySubmit(),
+    txSigner ? ({ kind: 'ok', value: true } as const) : da.maySubmit(),
     da.account(),
     ...accounts.map(async (account) => ({ account, balance: await da.balance(account) })),
   ])
@@ -105,7 +114,8 @@ async function askOnce(
     ownAccount,
     endsSubscriptions: head.kind === 'ok' && ownAccount.kind === 'refused' && (await da.endsSubscriptions()),
     funds,
-    pays: daHasFeeGranter ? null : paceOf(route),
+    ...(txSigner ? { signer: await askSigner(context, host, txSigner) } : {}),
+    pays: daHasFeeGranter || txSigner ? null : paceOf(route),
     isGranted: daHasFeeGranter,
   }
 }

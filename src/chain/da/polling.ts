@@ -87,6 +87,8 @@ async function tryPolling(
   const takes = logsKey || (await takesLogin(context, host, route))
   if (takes === null) return { polls: present, findings: [] }
   if (!takes) return { polls: false, findings: [loginRefused(name, route)] }
+  // No submission takes this way, so its limit does not matter.
+  if ('txSigner' in route) return { polls: !logsKey, findings: [] }
   const limit = await limitOf(context, host, { ...route, daAddress: addressFor(route.daAddress, !logsKey) })
   const polls = !logsKey && pollsBehind(limit, present)
   return { polls, findings: limitFindings(name, addressFor(route.daAddress, polls), limit) }

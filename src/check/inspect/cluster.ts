@@ -6,7 +6,7 @@ import { spendingAfter, withSpending } from '../../chain/da/spending.ts'
 import { isIn } from '../../cluster/members.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { tryGuardOnDa } from '../../host/guard/guard-status.ts'
-import { lostStartFiles } from '../../host/guard/lost-start-files.ts'
+import { compareStartFiles } from '../../host/guard/lost-start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import type { Host, NodesContext, StepContext } from '../../step/step.ts'
@@ -97,7 +97,7 @@ export async function inspectCluster(
     guardOnDa,
     raftMembers,
     unmounted,
-    lostFiles,
+    startFiles,
     closedLinks,
     proposer,
     forced,
@@ -147,7 +147,7 @@ export async function inspectCluster(
         readUnmounted(await runOk(context, host, findUnmounted(host.spec))),
       ),
     ),
-    onReached((host) => measure('its start files cannot be read', () => lostStartFiles(context, host))),
+    onReached((host) => measure('its start files cannot be read', () => compareStartFiles(context, host))),
     measure('the Raft ports cannot be tested', () => closedRaftLinks(context, reached)),
     measure('the proposer cannot be read', () => proposerOf(context, voting)),
     measure('forced inclusion cannot be inspected', async () =>
@@ -190,7 +190,7 @@ export async function inspectCluster(
       settings: of(settings, host),
       raftMembers: of(raftMembers, host),
       unmounted: of(unmounted, host),
-      lostFiles: of(lostFiles, host),
+      ...filesIn(of(startFiles, host)),
       da: of(measuredDa, host),
       daStart: of(daStart, host),
       guardOnDa: of(guardOnDa, host),
@@ -302,3 +302,8 @@ async function proposerOf(context: NodesContext, voting: readonly Host[]): Promi
   if (newest === undefined) throw new NotChecked({ unknown: 'no member reports the proposer' })
   return newest.nextProposerAddress
 }
+
+const filesIn = (files: Measured<Awaited<ReturnType<typeof compareStartFiles>>>) =>
+  'value' in files
+    ? { lostFiles: { value: files.value.lost }, changedFiles: files.value.changed }
+    : { lostFiles: files }

@@ -24,7 +24,7 @@ export async function withLimit(
   { limits = {} }: LastCheck,
 ): Promise<Measured<DaAnswers>> {
   const own = ifKnown(answers)
-  if (own?.head.kind !== 'ok') return answers
+  if (own?.head.kind !== 'ok' || own.signer !== undefined) return answers
   const before = limits[limitKey(own)]
   if (ifKnown(heights)?.submitted?.rises !== false) {
     if (before === 'none') return { value: { ...own, limit: before } }

@@ -2,6 +2,7 @@ import { reads, script } from '../../base/command.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
 import { changedDaKeys } from '../../chain/da/runbook-route.ts'
 import { formerMemberFindings } from '../../cluster/keys/former-members.ts'
+import { carriedFindings } from '../../cluster/member/carried-files.ts'
 import { findFiles } from '../../cluster/member/missing-files.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
@@ -91,6 +92,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     changedNamespaces(context, host, config),
     formerMemberFindings(context, host),
     writableEnvironment(context, host, files.unit),
+    carriedFindings(context, host, files),
   ])
   return {
     spec,

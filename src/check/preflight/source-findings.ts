@@ -2,14 +2,21 @@ import type { NodeConfig } from '../../evnode/config/config.ts'
 import { type ConfigProblem, configProblems } from '../../evnode/config/problems.ts'
 import { dataDirName, homeFiles } from '../../evnode/home.ts'
 import { immutableSuffix, valueLogSuffix } from '../../evnode/store/store.ts'
-import { type Build, binaryProblem, newerThanTested, upgradeCure } from '../../evnode/version.ts'
+import {
+  type Build,
+  binaryProblem,
+  isAtLeast,
+  newerThanTested,
+  txSignerSince,
+  upgradeCure,
+} from '../../evnode/version.ts'
 import { lockDir } from '../../host/files/tree.ts'
 import { listedFilesMax } from '../../host/listing/manifest.ts'
 import { enableUnit, type UnitState } from '../../host/systemd/systemd.ts'
 import { signerPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, type Finding, warns } from '../../step/finding.ts'
-import type { Survey } from './survey.ts'
+import { buildOf, type Survey } from './survey.ts'
 
 /** What is wrong with the live sequencer. */
 export function sourceFindings(
@@ -118,6 +125,17 @@ export function sourceFindings(
       ),
     )
   found.push(...versionFindings(spec, survey, upgradeCommand(isContained)))
+  if (config.txSigner !== undefined && !isAtLeast(buildOf(survey), txSignerSince))
+    found.push(
+      blocks(
+        'node-setting',
+        spec.name,
+        `da.tx_signer.enabled is true, and the node may be older than ${txSignerSince}`,
+        "the guards could not heal such a node's finality, because they cannot sign a submission",
+        `${upgradeCure}; ${upgradeCommand(isContained)}`,
+        `${spec.binary} version: ${survey.binaryVersion.slice(0, 80)}`,
+      ),
+    )
   const evidence = `${homeFiles(spec.home).config}, and the flags of ${spec.unit} above it`
   for (const problem of configProblems(config)) found.push(fromProblem(spec, problem, evidence))
   return found

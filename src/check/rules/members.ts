@@ -1,6 +1,6 @@
 import { duration } from '../../base/time-words.ts'
 import { explainStatus, highestHead, lowestInTime } from '../../cluster/members.ts'
-import { explainError, lacksResources } from '../../evnode/log/errors.ts'
+import { explainError, lacksResources, lacksTxSigner } from '../../evnode/log/errors.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { known, NotChecked } from '../measured.ts'
 import { closedLinkFindings } from '../preflight/links.ts'
@@ -152,7 +152,8 @@ function absence(seat: Seat, roster: Roster): Finding {
       const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times; ${said}`
       if (error === undefined) return out('member-restarts', repair ?? alone, evidence)
       const what = `the node exits at every start: ${error.cause}`
-      if (lacksResources(said)) return out('member-restarts', `on ${name}: ${own}`, evidence, what)
+      if (lacksResources(said) || lacksTxSigner(said))
+        return out('member-restarts', `on ${name}: ${own}`, evidence, what)
       const finding = out('member-restarts', repair ?? alone, evidence, what)
       return repair === null ? finding : { ...finding, why: `${why}. To fix this error: ${own}` }
     }

@@ -1,6 +1,13 @@
 // A bad outcome blocks, also when evha knows no cause. Other rules find the causes, and `da.ts` judges finality.
 
-import { type LostFile, lossesInWords, restoreStartFiles } from '../../host/guard/lost-start-files.ts'
+import { quoteAll } from '../../base/quote.ts'
+import {
+  type ChangedFiles,
+  type LostFile,
+  lossesInWords,
+  restoreStartFiles,
+} from '../../host/guard/lost-start-files.ts'
+import { guardFiles } from '../../host/guard/member-guard.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { hasSlowed, paceWindowMs } from '../block-pace.ts'
@@ -135,13 +142,40 @@ function restorable(spec: NodeSpec, files: readonly LostFile[]): Finding {
   return { ...finding, fix: { commands: [restoreStartFiles(spec).argv], undo } }
 }
 
+function changedFindings(spec: NodeSpec, { paths, refusal }: ChangedFiles = { paths: [] }): Finding[] {
+  if (paths.length === 0) return []
+  const changed = `${paths.join(', ')} ${paths.length === 1 ? 'has' : 'have'} changed since its node started`
+  if (refusal === undefined)
+    return [
+      warns(
+        'start-files-untried',
+        spec.name,
+        `${changed}, and no node has tried that`,
+        'if the node refuses the change, this member does not come back after its next crash or hand-over',
+        'evha check RUNBOOK --fix; it starts a node on trial with these files, and stops nothing',
+        "the times of those files, and the guard's copies",
+      ),
+    ]
+  const compare = paths.map((path) => quoteAll(['diff', `${guardFiles(spec).volatile}/good${path}`, path]))
+  return [
+    blocks(
+      'start-files-lost',
+      spec.name,
+      `it runs, but could not start again: ${changed}`,
+      oneVoteLess,
+      `correct or undo that change on ${spec.name}; this shows it there: ${compare.join('; ')}`,
+      `on trial with those files, ${refusal}`,
+    ),
+  ]
+}
+
 export const outcomeRules: readonly Rule[] = [
   ofCluster('the pace of the blocks', 'canBlock', slowBlocks),
   ofCluster('whether the proxies serve requests', 'canBlock', unservedUsers),
   ofEachNode(
     'the files for its next start',
     'canBlock',
-    ({ spec, settings, lostFiles }, { is }, _snapshot, roster) => {
+    ({ spec, settings, lostFiles, changedFiles }, { is }, _snapshot, roster) => {
       const lost = known(lostFiles)
       const copied = lost.filter(({ loss }) => loss !== 'permit')
       if (copied.length > 0) return [restorable(spec, copied)]
@@ -151,7 +185,9 @@ export const outcomeRules: readonly Rule[] = [
         ...known(settings).missingFiles.map((line) => lostInWords[line] ?? line.replace(/^file /, '')),
         ...lost.map(({ path }) => `its permit ${path}`),
       ]
-      return names.length === 0 ? [] : [cannotStartAgain(spec.name, names.join(', '), roster)]
+      return names.length === 0
+        ? changedFindings(spec, changedFiles)
+        : [cannotStartAgain(spec.name, names.join(', '), roster)]
     },
   ),
 ]

@@ -1,6 +1,8 @@
 // A host that has left the cluster needs neither the chain's key nor its passphrase.
+
 import { changes, reads, script } from '../../base/command.ts'
 import { rethrowIfStopped } from '../../base/errors.ts'
+import { carriedPaths } from '../../evnode/config/carried.ts'
 import { signerFile } from '../../evnode/config/effective.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
@@ -22,6 +24,7 @@ import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { signerPath } from '../../host/systemd/unit-files.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
+import { filesAt } from '../member/carried-files.ts'
 import { sharersOf } from '../member/version/shared-files.ts'
 import { copiedDir, keyMark, sentMark } from './marks.ts'
 
@@ -73,6 +76,7 @@ export async function removeKeyCopies(
   const { spec } = leaver
   const inMemory = [copyDirs(spec).secrets, `${guardFiles(spec).volatile}/good`]
   await runOk(context, leaver, remove('remove the copies of secrets in memory', inMemory))
+  await removeCarried(context, leaver, keeper)
   if (signing.kms !== undefined) return [`${spec.name}: revoke its access to the KMS`]
   const passphrase = passphraseFileOf(spec, signing.passphraseFile)
   const { made, own, marks } = await findCopies(context, leaver, passphrase)
@@ -90,6 +94,19 @@ export async function removeKeyCopies(
   if (made.length > 0) await runOk(context, leaver, removeFiles(made))
   if (marks.length > 0) await runOk(context, leaver, remove('forget the copies of the key', marks))
   return stay
+}
+
+/** Removes evha's copies of the files that settings name, such as the keyring of `da.tx_signer`, where the keeper has its own. */
+async function removeCarried(context: CommonContext, leaver: Host, keeper: Host): Promise<void> {
+  const node = await readNodeFiles(context, keeper)
+  const marks = copiedDir(leaver.spec)
+  const copies = carriedPaths(node, leaver.spec)
+  for (const [k, { path }] of carriedPaths(node, keeper.spec).entries()) {
+    if ((await filesAt(context, keeper, path)).length === 0) continue
+    const made = await filesAt(context, leaver, `${marks}${copies[k]?.path}`)
+    if (made.length > 0)
+      await runOk(context, leaver, removeFiles([...made.map((mark) => mark.slice(marks.length)), ...made]))
+  }
 }
 
 /** Without a trial that has passed with the keeper's files, it is enough that the leaver's files are no better. */

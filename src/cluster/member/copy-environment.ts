@@ -9,6 +9,7 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step/step.ts'
 import { copiedDir } from '../keys/marks.ts'
+import { copyCarried } from './carried-files.ts'
 import { kmsFilesOf } from './install-container.ts'
 
 /** A file of the unit's environment that the source has and a peer lacks. */
@@ -36,7 +37,7 @@ export async function environmentLacking(
   )
 }
 
-/** Environment files are copied with owner and mode, because they may hold secrets. */
+/** Environment files are copied with owner and mode, because they may hold secrets. The files that settings name follow. */
 export async function copyEnvironment(context: StepContext<MemberFacts>, unit: Unit): Promise<void> {
   const { source } = context
   const lacking = await environmentLacking(context, unit)
@@ -55,6 +56,7 @@ export async function copyEnvironment(context: StepContext<MemberFacts>, unit: U
       },
     )
   }
+  await copyCarried(context)
 }
 
 /** Copies the source's passphrase to each peer that lacks it, when the runbook allows that. */

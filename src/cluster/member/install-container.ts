@@ -2,6 +2,7 @@ import { changes, reads, script } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { clientOf } from '../../evm/execution.ts'
 import { runningClient } from '../../evm/install/running-client.ts'
+import { carriedPaths } from '../../evnode/config/carried.ts'
 import { kmsFileKey, kmsFileVariables } from '../../evnode/config/kms.ts'
 import { type KeptSettings, keptIn } from '../../evnode/container.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
@@ -42,6 +43,7 @@ export async function installContainer(
     passphraseFileOf(spec, fact(context, 'check').passphraseFile),
     spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
     ...(await kmsFilesOf(context, unit)),
+    ...carriedPaths(await readNodeFiles(context, context.source), spec).map(({ path }) => path),
   ]
   const kept = await keptOnSource(context)
   const text = composeFile(image, spec, files.filter(Boolean), kept)

@@ -116,7 +116,11 @@ export async function configFrom(context: Context, good: Host, member: Host, had
     rpcAddress: rpcAddressOf(config, spec.rpc),
     signerPath: dirname(signerPath(spec)),
   })
-  const listeners = movedListeners(files.configText, { source: good.spec.address, own: spec.address })
+  const listeners = movedListeners(files.configText, {
+    source: good.spec.address,
+    own: spec.address,
+    described: spec.settings,
+  })
   // A DA node that the runbook gives to the good node is not this member's.
   const kept = had === undefined || good.spec.da === undefined ? {} : had
   const da = { ...routeSettings(kept), ...(await ownDaSettings(context, member)) }

@@ -27,7 +27,7 @@ export function memberUnit(good: Host, unit: Unit, spec: NodeSpec, configText = 
     ...(spec.user === undefined ? {} : { user: spec.user }),
     settings: polling,
     ownDa: [...ownDaKeys(spec), ...Object.keys(polling)],
-    address: { source: good.spec.address, own: spec.address },
+    address: { source: good.spec.address, own: spec.address, described: spec.settings },
     ...(spec.execution === undefined ? {} : { execution: spec.execution }),
   })
   return {

@@ -34,6 +34,16 @@ export interface RaftConfig {
   readonly trailingLogs: number
 }
 
+/** The node signs its submissions itself, and sends them to a consensus endpoint. */
+export interface TxSigner {
+  readonly address: string
+  /** As written, relative to the home. */
+  readonly keyringDir: string
+  readonly backend: string
+  /** '' when the keyring needs none, or a variable has it. */
+  readonly passphraseFile: string
+}
+
 /** The settings of a node that evha needs. Absent keys have the node's defaults, or '' without one. */
 export interface NodeConfig {
   readonly dbPath: string
@@ -58,8 +68,8 @@ export interface NodeConfig {
   readonly daSigningAddresses: readonly string[]
   /** Another account pays the fees of its submissions. */
   readonly daHasFeeGranter: boolean
-  /** The node signs its submissions itself, and sends them to a consensus endpoint. */
-  readonly daHasTxSigner: boolean
+  /** Absent while the DA node signs the submissions. */
+  readonly txSigner?: TxSigner
   readonly daBlockTimeMs: number
   /** How long the node waits for an answer of DA. */
   readonly daTimeoutMs: number
@@ -121,7 +131,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     daAuthToken: token === '' ? undefined : new Secret(token),
     daSigningAddresses: list(text('da.signing_addresses', '')),
     daHasFeeGranter: text('da.submit_options', '').includes('fee_granter_address'),
-    daHasTxSigner: flag('da.tx_signer.enabled'),
+    ...(flag('da.tx_signer.enabled') ? { txSigner: txSignerIn(values) } : {}),
     daBlockTimeMs,
     daTimeoutMs: ms('da.request_timeout', 0) || defaultDaTimeoutMs,
     daBatchMs:
@@ -170,6 +180,16 @@ function reader(inFile: ReadonlyMap<string, string>, flags: FlagValues): Reader 
       // The node reads a bare number as nanoseconds.
       return value === '' ? absent : (durationMs(value) ?? Number(value) / 1e6)
     },
+  }
+}
+
+function txSignerIn({ text }: Reader): TxSigner {
+  const backend = text('da.tx_signer.keyring_backend', 'file')
+  return {
+    address: text('da.tx_signer.grpc_address', ''),
+    keyringDir: text('da.tx_signer.keyring_dir', 'keys'),
+    backend,
+    passphraseFile: backend === 'file' ? text('da.tx_signer.passphrase_file', '') : '',
   }
 }
 

@@ -5,6 +5,8 @@ import { type Unit, unitValue } from '../unit/file.ts'
 import { flagOverrides, nodeCommand } from '../unit/node-command.ts'
 import { variable } from '../unit/surroundings.ts'
 import { type FlagValues, type NodeConfig, readConfig } from './config.ts'
+import { configValues, givenText } from './text.ts'
+import { afterProgram } from './variables.ts'
 
 /** A node with the unit that starts it. */
 export interface StartedNode {
@@ -34,8 +36,24 @@ export const unitOverrides = (unit: Unit): FlagValues => ({
  */
 export function signerFile(node: StartedNode): string {
   const { signerPath } = effectiveConfig(node)
-  const written = unitValue(node.unit, 'Service', 'WorkingDirectory')?.replace(/^-/, '') ?? '/'
   const directory = signerPath.replace(new RegExp(`${fileNames.signer.replace('.', '\\.')}$`), '')
-  const workingDirectory = written === '~' ? variable(node.unit, 'HOME') : written
-  return resolve('/', workingDirectory, directory, fileNames.signer)
+  return resolve('/', workingDirectory(node.unit), directory, fileNames.signer)
+}
+
+export function workingDirectory(unit: Unit): string {
+  const written = unitValue(unit, 'Service', 'WorkingDirectory')?.replace(/^-/, '') ?? '/'
+  return written === '~' ? variable(unit, 'HOME') : written
+}
+
+/** Every setting that the node is given, by dotted key, also those that evha does not know. Some are secrets. */
+export function settingValues({ unit, configText }: StartedNode): ReadonlyMap<string, string> {
+  const given = Object.entries(unitOverrides(unit)).map(
+    ([key, value]) => [key, givenText(key, value)] as const,
+  )
+  const { variables = [], program = nodeCommand(unit).binary } = unit.surroundings
+  const ofVariables = [...variables].flatMap(([name, value]) => {
+    const key = afterProgram(name, program)?.toLowerCase()
+    return key === undefined || value.reveal().length === 0 ? [] : [[key, givenText(key, value)] as const]
+  })
+  return new Map([...configValues(configText), ...ofVariables, ...given])
 }

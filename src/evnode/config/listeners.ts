@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { hostPort } from '../../base/host-port.ts'
 import type { NodeConfig } from './config.ts'
-import { keysWhere, settings } from './settings.ts'
+import { type Described, describedAs, keysWhere } from './settings.ts'
 import { type ConfigChanges, configValues } from './text.ts'
 
 /** The P2P port of an execution client whose command line names none. */
@@ -44,6 +44,8 @@ export const isPrivate = (ip: string) =>
 export interface Move {
   readonly source: string
   readonly own: string
+  /** The runbook's word on the settings that evha does not know. */
+  readonly described?: Described | undefined
 }
 
 /** A listener on another host: a wildcard and loopback stay, and an address of the first host becomes the other's own. */
@@ -58,15 +60,22 @@ export const namesListener = (flag: string): boolean =>
   flag === 'kv-endpoint' || flag === 'force-inclusion-server' || flag.endsWith('listen_addr')
 
 /** Whether a flag, without dashes, names an address of the node's own host. */
-export const namesOwnAddress = (flag: string): boolean =>
-  namesListener(flag) || settings.get(flag.replace(/^evnode\./, ''))?.is === 'ownAddress'
+export const namesOwnAddress = (flag: string, move: Move): boolean =>
+  namesListener(flag) || ownAddressKeys(move).includes(flag.replace(/^evnode\./, ''))
+
+const ownAddressKeys = ({ described }: Move) => [
+  ...keysWhere(({ is }) => is === 'ownAddress'),
+  ...describedAs('ownAddress', described),
+]
 
 /**
  * The value of such a flag or setting on another host. evha cannot know the public address that a host would announce, so
  * that setting is emptied, and the node announces the address on which it listens.
  */
 export function movedAddress(name: string, value: string, move: Move): string {
-  if (namesListener(name)) return movedListener(value, move)
+  if (namesListener(name) || /^(\[[^\]]*\]|[^:/]*):\d+$/.test(value)) return movedListener(value, move)
+  if (describedAs('ownAddress', move.described).includes(name.replace(/^evnode\./, '')))
+    return value.replaceAll(/[\w.]+/g, (word) => (word === move.source ? move.own : word))
   return move.source === move.own ? value : ''
 }
 
@@ -74,7 +83,7 @@ export function movedAddress(name: string, value: string, move: Move): string {
 export function movedListeners(configText: string, move: Move): ConfigChanges {
   const values = configValues(configText)
   return Object.fromEntries(
-    keysWhere(({ is }) => is === 'ownAddress').flatMap((key) => {
+    ownAddressKeys(move).flatMap((key) => {
       const written = values.get(key)
       return written === undefined ? [] : [[key, movedAddress(key, written, move)]]
     }),

@@ -81,14 +81,6 @@ const blockers: readonly Rule[] = [
     },
   ],
   [
-    ({ daHasTxSigner }) => daHasTxSigner,
-    {
-      problem: 'da.tx_signer.enabled is true',
-      why: 'evha does not yet bring its keyring to the other members, so they could not start',
-      cure: `let the DA node sign: set da.tx_signer.enabled: false ${then}`,
-    },
-  ],
-  [
     ({ signerType }) => signerType !== 'file' && signerType !== 'kms',
     {
       problem: 'signer.signer_type is neither file nor kms',

@@ -121,6 +121,7 @@ const table: Readonly<Record<string, Setting>> = {
   'log.format': { type: 'text', is: 'plain', members: 'mayDiffer' },
   'log.trace': { type: 'switch', is: 'plain', members: 'mayDiffer' },
 
+  'instrumentation.namespace': { type: 'text', is: 'plain' },
   'instrumentation.prometheus': { type: 'switch', is: 'plain', members: 'mayDiffer' },
   'instrumentation.prometheus_listen_addr': { type: 'text', is: 'ownAddress' },
   'instrumentation.max_open_connections': { type: 'whole', is: 'plain', members: 'mayDiffer' },
@@ -141,3 +142,10 @@ export const keysWhere = (fits: (setting: Setting) => boolean): string[] =>
 
 /** A setting that evha does not know may be a secret too. */
 export const mayBeSecret = (key: string): boolean => (settings.get(key)?.is ?? 'secret') === 'secret'
+
+/** What a runbook may say of a setting that the table lacks. */
+export type Described = Readonly<Record<string, Exclude<SettingKind, 'evha'>>>
+
+/** The keys that the runbook gives this kind. The table wins, because a later evha may know such a setting. */
+export const describedAs = (kind: SettingKind, described: Described = {}): string[] =>
+  Object.keys(described).filter((key) => described[key] === kind && !settings.has(key))

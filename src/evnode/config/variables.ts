@@ -11,7 +11,7 @@ export const maySetSetting = (name: string): boolean =>
   [...keysByName.keys()].some((upper) => name.endsWith(`_${upper}`))
 
 /** The rest of a variable's name after that of `program`, which is the path of the binary with its links resolved. */
-function afterProgram(name: string, program: string): string | undefined {
+export function afterProgram(name: string, program: string): string | undefined {
   const prefix = `${program.slice(program.lastIndexOf('/') + 1)}_`
   return name.startsWith(prefix) ? name.slice(prefix.length) : undefined
 }

@@ -26,8 +26,10 @@ list_named_paths() {
 }
 
 # Without the system's programs, and without what changes or goes by itself.
-list_start_files() {
-  list_named_paths | sort -u | grep -vE "^/(run|proc|sys|dev|var/log|(usr/)?s?bin)/|[.](log|pid)\$|/start-height\$|/permits/|-evha-(repair|recover|copy)[.]conf\$" |
+list_start_files() { list_named_paths | only_lasting; }
+
+only_lasting() {
+  sort -u | grep -vE "^/(run|proc|sys|dev|var/log|(usr/)?s?bin)/|[.](log|pid)\$|/start-height\$|/permits/|-evha-(repair|recover|copy)[.]conf\$" |
     grep -vxFf <(printf '%s\n' "$home/config/"{signer,genesis,node_key}.json)
 }
 
@@ -48,7 +50,32 @@ find_loss() {
 # The member works, and has started with this file after it lost its last lines. So that was an edit.
 is_shorter_on_purpose() { [[ $loss == cut && -s $1 && $1 -ot $volatile/booted && -z $(tail -c 1 -- "$1") ]]; }
 
-# Each copy has the owner and the mode of its file, and only root reaches it.
+# Prints the files that the node's process has got at its start: its configuration, unit, environment and passphrase. evha's own are no part of them.
+list_node_files() {
+  systemctl show --property=FragmentPath,DropInPaths,EnvironmentFiles,ExecStart "$unit" | tr -s ' =:;"' '\n' | grep '^/' | grep -vE '/[^/]*evha[^/]*$'
+  echo "$home/config/evnode.yaml"
+}
+
+# A unit without the lines that evha changes beside a running node.
+deciding_lines() {
+  if [[ $1 == *.service || $1 == *.conf ]]; then grep -avE '^(#|\[|$|(AssertPathExists|Restart|StartLimitIntervalSec|RequiresMountsFor)=)' -- "$1"; else cat -- "$1"; fi
+}
+
+# Prints those of them that have changed since the process started. A copy may keep an old time of modification, and a new link
+# changes the other time. So where the guard has a copy, the content decides.
+list_untried() {
+  local path since copy
+  since=$(systemctl show --property=ExecMainStartTimestamp "$unit" | sed -n 's/^ExecMainStartTimestamp=[A-Za-z]* \([-0-9]* [0-9:]*\).*/\1/p')
+  [ -n "$since" ] && since=$(date -d "$since" +%s) || return 0
+  list_node_files | only_lasting | while read -r path; do
+    copy=$volatile/good$path
+    [ -f "$path" ] && (($(stat -L -c %s -- "$path") <= goodBytesMax && $(stat -L -c %Z -- "$path") > since)) || continue
+    if [ -e "$copy" ]; then cmp -s <(deciding_lines "$path") <(deciding_lines "$copy") || echo "$path"
+    elif [[ $path != *.service && $path != *.conf ]] && (($(stat -L -c %Y -- "$path") > since)); then echo "$path"; fi
+  done
+}
+
+# A file gets a new copy only when the node has run with it. Each copy has the owner and the mode of its file, and only root reaches it.
 keep_good_copies() {
   local path loss
   umask 077
@@ -56,5 +83,5 @@ keep_good_copies() {
     [ -f "$path" ] && ! cmp -s -- "$path" "$volatile/good$path" && find_loss "$path" && { [ -z "$loss" ] || is_shorter_on_purpose "$path"; } || continue
     (open_file "$path" && (($(stat -L -c %s "$opened") <= goodBytesMax)) && mkdir -p "$volatile/good${path%/*}" &&
       cp -p "$opened" "$volatile/good/new" && mv -fT "$volatile/good/new" "$volatile/good$path") 2>/dev/null
-  done < <(list_start_files)
+  done < <(list_start_files | grep -vxFf <(list_untried))
 }

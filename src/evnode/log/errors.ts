@@ -26,6 +26,15 @@ export const memberNeverIn = (error: string) => neverIn.test(error)
 const diskFull = /no space left on device|disk quota exceeded/i
 export const isDiskFull = (error: string) => diskFull.test(error)
 
+/** The node has opened the keyring of `da.tx_signer`, and has asked its endpoint in vain. */
+export const asksSignerAccount = /query DA signer account/
+
+const ofKeyring =
+  /keyring passphrase file|file keyring requires a passphrase|(load key .* from|open) \w+ keyring/
+
+/** A repair brings neither the endpoint of `da.tx_signer` nor its keyring. */
+export const lacksTxSigner = (error: string) => asksSignerAccount.test(error) || ofKeyring.test(error)
+
 const outOfMemory = /out of memory|cannot allocate memory|oom-kill|OOM killer/i
 const overLimit = /too many open files|pthread_create failed|failed to create new OS thread/i
 
@@ -81,6 +90,18 @@ export const knownErrors: readonly Entry[] = [
     diskFull,
     'the disk is full',
     'make room on the disk that `df -h` shows as full, then restart the node; `evha check RUNBOOK` says whether its store is damaged',
+    false,
+  ),
+  entry(
+    asksSignerAccount,
+    'the consensus endpoint of da.tx_signer does not answer, or does not know the account',
+    'bring the endpoint at da.tx_signer.grpc_address back, check its token, and send funds to a new account; the node then starts by itself',
+    false,
+  ),
+  entry(
+    ofKeyring,
+    'the keyring of da.tx_signer does not open',
+    "copy the keyring and its passphrase from another member, for the node's user; the node then starts by itself",
     false,
   ),
   entry(

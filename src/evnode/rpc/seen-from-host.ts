@@ -34,6 +34,8 @@ export interface SeenFromHost {
   readonly words: readonly string[]
   /** Secret files: their path in the container, and that of their copy on the host. */
   readonly secrets: readonly { readonly from: string; readonly to: string }[]
+  /** The keyring of `da.tx_signer` on the host, if it may lie outside the home. */
+  readonly keyrings: readonly string[]
   /** The RPC's listener as host:port in its container's network. */
   readonly inside: string
   readonly ports: Pick<HostPorts, 'reached' | 'forwarded' | 'named'>
@@ -46,7 +48,8 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const path = (written: string, flag: string): string => {
     const inside = posix.resolve(container.workingDirectory, written)
     if (secretFlag.test(flag)) {
-      const to = `${view.secrets}/${inside.slice(inside.lastIndexOf('/') + 1)}`
+      // The two passphrases may be files of the same name.
+      const to = `${view.secrets}/${flag.includes('tx_signer') ? 'tx-signer-' : ''}${posix.basename(inside)}`
       secrets.push({ from: inside, to })
       return to
     }
@@ -61,6 +64,8 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const ports = new HostPorts(container, view.address, view.busy)
   const value = (written: string, flag: string) => {
     if (namesListener(flag.replace(/^--?/, ''))) return ports.own(written, ports.privateAddress)
+    if (flag.endsWith('tx_signer.grpc_address'))
+      return onHost(`grpc://${written}`, 'da.address', view, ports).slice('grpc://'.length)
     if (written !== '' && (secretFlag.test(flag) || flag.endsWith('.signer.signer_path')))
       return path(written, flag)
     return written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
@@ -88,6 +93,16 @@ export function seenFromHost(view: HostView): SeenFromHost {
     return outside === inside ? [] : [`--evnode.instrumentation.${name}_listen_addr=${outside}`]
   })
   const [kmsFile, kmsFlag] = [config.kms?.settings[kmsFileKey], `--evnode.${kmsFileKey}`]
+  const { address, keyringDir, backend, passphraseFile } = config.txSigner ?? {}
+  const ofTxSigner = Object.entries({
+    grpc_address: address,
+    keyring_dir: keyringDir,
+    passphrase_file: passphraseFile,
+  }).flatMap(([name, inside]) => {
+    const flag = `--evnode.da.tx_signer.${name}`
+    const outside = inside && !gives(`da\\.tx_signer\\.${name}`) ? value(inside, flag) : inside
+    return outside === inside ? [] : `${flag}=${outside}`
+  })
   const { reached, forwarded, named } = ports
   return {
     home: `${place}${home.rest}`,
@@ -104,11 +119,15 @@ export function seenFromHost(view: HostView): SeenFromHost {
         ? [`--evnode.da.address=${daAddress}`]
         : []),
       ...(kmsFile !== undefined && !gives(kmsFileKey) ? [`${kmsFlag}=${path(kmsFile, kmsFlag)}`] : []),
+      ...ofTxSigner,
       ...instruments,
       ...(p2p === config.p2pListen ? [] : [`--evnode.p2p.listen_address=${p2p}`]),
       `--evnode.rpc.address=${rpc.listen}`,
     ],
     secrets,
+    keyrings: keyringDir?.startsWith('/')
+      ? [path(`${keyringDir}/keyring-${backend}`, 'da.tx_signer.keyring_dir')]
+      : [],
     inside: hostPort(config.rpc.host, config.rpc.port),
     ports: { reached, forwarded: forwarded.filter(({ listen }) => listen !== rpc.listen), named },
   }

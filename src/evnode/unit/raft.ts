@@ -182,7 +182,7 @@ function ownWords(flag: NodeFlag, { passphraseFile, address }: RaftUnitInput): r
   if (flag.key === 'signer.passphrase_file' && passphraseFile !== undefined) {
     return ['--evnode.signer.passphrase_file', execQuote(passphraseFile)]
   }
-  if (address === undefined || !namesOwnAddress(flag.name)) return undefined
+  if (address === undefined || !namesOwnAddress(flag.name, address)) return undefined
   const moved = movedAddress(flag.name, flag.value, address)
   if (moved === flag.value) return undefined
   return moved === '' ? [`--${flag.name}=`] : [`--${flag.name}`, execQuote(moved)]

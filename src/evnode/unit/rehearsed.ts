@@ -83,8 +83,9 @@ export function likeProduction(
     .replace('\n[Install]', () => `${lines.join('\n')}\n[Install]`)
 }
 
-/** The one application whose transactions evha can write: its listener's flag, and its requests. */
+/** The one application whose transactions evha can write: its database, its listener's flag, and its requests. */
 export const testApplication = {
+  db: 'testapp',
   listener: 'kv-endpoint',
   /** The body is the transaction as a block has it. */
   send: (transaction: string) => ({ method: 'POST', path: '/tx', body: transaction }) as const,

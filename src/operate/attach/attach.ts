@@ -236,7 +236,7 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
       composeFile(
         { ...container, image },
         member,
-        seen.secrets.map(({ to }) => to),
+        [...seen.secrets.map(({ to }) => to), ...seen.keyrings],
         kept,
       ),
       composeMode(kept),

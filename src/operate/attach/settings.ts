@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { reads, script } from '../../base/command.ts'
 import { isKmsVariable, kmsFileVariables } from '../../evnode/config/kms.ts'
+import { keyringVariable } from '../../evnode/config/tx-signer.ts'
 import { flagOfVariable } from '../../evnode/config/variables.ts'
 import type { KeptSettings } from '../../evnode/container.ts'
 import { dangerousNames } from '../../evnode/unit/environment.ts'
@@ -72,7 +73,8 @@ export function settingsIn(
   const variables = own
     .map((one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)] as const)
     .filter(([name]) => flagOfVariable(name, program) === undefined)
-  const drops = (name: string) => isDropped(name) && !(hasKms && isKmsVariable(name))
+  const drops = (name: string) =>
+    isDropped(name) && !(hasKms && isKmsVariable(name)) && name !== keyringVariable
   const { Type: driver, Config: options } = host.LogConfig
   const all = {
     environment: Object.fromEntries(variables.filter(([name]) => !drops(name))),

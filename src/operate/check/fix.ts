@@ -3,6 +3,7 @@ import { rethrowUnless } from '../../base/errors.ts'
 import { outdated } from '../../base/release.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { isHealing, standingAfterFix } from '../../check/cures.ts'
+import { tryPresentFiles } from '../../check/preflight/starts/untried.ts'
 import { isDisagreement } from '../../check/rules/membership.ts'
 import { restoresFiles } from '../../check/rules/outcomes.ts'
 import { renderRedacted } from '../../remote/render.ts'
@@ -13,7 +14,7 @@ import { realWorld } from '../../run/world.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import type { Finding, Fix } from '../../step/finding.ts'
 import { orNull } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host, StepContext } from '../../step/step.ts'
 import { noteProxies } from '../../traffic/installed-route.ts'
 import { newerOn, noteRelease } from '../noted-release.ts'
 import { afterCheck, checkRunbook } from './check.ts'
@@ -84,6 +85,7 @@ async function fixRound(
       const context = { ...whole, nodes: whole.nodes.filter((host) => reached.includes(host)) }
       const all = [
         ...fixableNow(report.findings).flatMap((finding) => changeFor(finding, reached)),
+        ...report.findings.flatMap((finding) => trialFor(finding, context)),
         ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
       ]
       const planned = all.map(({ apply: _, ...listed }) => listed)
@@ -129,6 +131,14 @@ function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Chan
   const apply = async () =>
     on === undefined ? new WhyNot(`evha is not logged in to ${host}`) : applyFix(on, fix)
   return [{ host, what, commands, undo: fix.undo, apply }]
+}
+
+function trialFor({ id, host, what }: Finding, context: StepContext): Change[] {
+  const on = context.nodes.find(({ spec }) => spec.name === host)
+  if (id !== 'start-files-untried' || on === undefined) return []
+  const commands = ['start its node on trial, in a private network and on an empty home']
+  const undo = 'nothing to undo: evha removes the trial'
+  return [{ host, what, commands, undo, apply: () => tryPresentFiles(context, on) }]
 }
 
 /** Runs one fix up to its first failure; null when all of it succeeded. */

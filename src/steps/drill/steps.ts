@@ -4,16 +4,19 @@ import { resumingOnFailure } from '../../chain/da/before-stop.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { leaderAmong } from '../../chain/leader.ts'
 import { findVotingCluster } from '../../check/inspect/membership.ts'
+import { tryPresentFiles } from '../../check/preflight/starts/untried.ts'
 import { beforeLeaderLeaves, daEvidence, daWaitReporter, mustSubmit } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
+import { refuseStopWithoutReturn } from '../../cluster/member/start-needs.ts'
 import { probeMember } from '../../cluster/members.ts'
 import { gapSince, turnOf } from '../../cluster/turn.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
+import { compareStartFiles } from '../../host/guard/lost-start-files.ts'
 import { raftMembers } from '../../host/members.ts'
 import { holdsForNodes } from '../../runbook/traffic.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
-import { runOk, stuck, until } from '../../step/run-command.ts'
+import { onEach, runOk, stuck, until } from '../../step/run-command.ts'
 import { done, fact, notYet, readsOnly, type Step, type StepContext, type StepsOf } from '../../step/step.ts'
 import { holdAndSeal, holdInWords, release, unsealedMs } from '../../traffic/intake.ts'
 import { countAnew, seenUsers } from '../../traffic/users.ts'
@@ -54,9 +57,25 @@ const ways: Readonly<Record<Strike, string>> = {
 
 const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
   name: 'weighDrill',
-  plan: () => ['check once more that every node is healthy, and show which node will fail how often'],
-  ...readsOnly,
-  verify: async (context) => {
+  plan: () => [
+    'check once more that every node is healthy, and show which node will fail how often',
+    'start on trial each node whose files have changed since its start',
+  ],
+  apply: async (context) => {
+    await onEach(context.nodes, async (host) => {
+      await refuseStopWithoutReturn(context, host)
+      const { paths } = (await compareStartFiles(context, host)).changed
+      const refusal = paths.length === 0 ? null : await tryPresentFiles(context, host)
+      if (refusal !== null)
+        throw blocked(
+          `${host.spec.name} would not come back, because ${paths.join(', ')} has changed: ${refusal.why}`,
+          'correct or undo that change; then `evha resume`',
+        )
+    })
+    return {}
+  },
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the changed files of the members were not tried yet')
     const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: wholeTimeoutMs,
     })

@@ -83,7 +83,7 @@ export async function planFiles(
   }))
   for (const { spec } of context.nodes) {
     const isSource = spec.name === source.spec.name
-    const address = { source: source.spec.address, own: spec.address }
+    const address = { source: source.spec.address, own: spec.address, described: spec.settings }
     const ofRaft = raftChanges({
       node: spec.name,
       members,

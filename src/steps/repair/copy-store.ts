@@ -10,7 +10,7 @@ import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
 import { filesIn, findLacks } from './inspect.ts'
 import { markIn, readMark, renameDamaged, setAside, unmark } from './own-store.ts'
-import { saveQueue } from './queue.ts'
+import { saveQueue } from './queue/old-queue.ts'
 import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 export const copyStore: Step<'copyStore', RepairFacts> = {

@@ -5,16 +5,19 @@ import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { copyPassphrase } from '../../cluster/member/copy-environment.ts'
 import { installMember } from '../../cluster/member/install-member.ts'
 import { restoreConfig } from '../../cluster/member/own-config.ts'
+import { refuseUnmetSettings } from '../../cluster/member/start-needs.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
 import { commitAlone } from '../../cluster/raft-state.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { holdDropIn } from '../../evnode/unit/permit.ts'
 import { heldBy, holdPath, installHold } from '../../host/fence/hold.ts'
 import { givePermit, mergeDropIn } from '../../host/fence/permits.ts'
 import { stampFile } from '../../host/files/stamp.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { isUp } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
+import { orNull, runOk, stuck } from '../../step/run-command.ts'
 import { type CommonContext, done, fact, type Host, notYet, type Step } from '../../step/step.ts'
 import { withoutIntake } from '../../traffic/intake.ts'
 import type { RepairFacts } from './facts.ts'
@@ -139,6 +142,12 @@ const heldByOther = ({ spec: { name } }: Host, holder: string) =>
 async function holdInGoodTime(context: RepairContext, member: Host): Promise<void> {
   const seen = await probeMember(context, member)
   if (!isIn(seen)) return hold(context, member)
+  // Its own files may be the ones that are damaged.
+  const files = await orNull(context, async () => {
+    const node = await readNodeFiles(context, member)
+    return effectiveConfig(node).txSigner && node
+  })
+  if (files) await refuseUnmetSettings(context, member, files)
   const pace = fact(context, 'check')
   if (!context.dryRun)
     await waitUntilHealthy(context, clusterOf(withoutMember(context), pace), { timeoutMs: 20_000 })

@@ -3,7 +3,7 @@ import { byRestart, inspectAccess } from '../../chain/da/access.ts'
 import { measureSync } from '../../check/preflight/as-member/pace.ts'
 import { raftLinkFindings } from '../../check/preflight/links.ts'
 import { kindOf } from '../../cluster/crash-loop.ts'
-import { explainError, lacksResources, passesByItself } from '../../evnode/log/errors.ts'
+import { explainError, lacksResources, lacksTxSigner, passesByItself } from '../../evnode/log/errors.ts'
 import { fatalErrors } from '../../evnode/log/logs.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
@@ -31,6 +31,7 @@ export interface Signs {
 export function otherCause({ error, others, syncMs }: Signs): string | null {
   if (ofDisk.test(error)) return 'its disk fails'
   if (lacksResources(error)) return 'its host or its unit gives it too little'
+  if (lacksTxSigner(error)) return 'its da.tx_signer does not start'
   if (ofLink.test(error)) return 'its network is the cause'
   const isShared = others.every((errors) => errors.some((one) => kindOf(one) === kindOf(error)))
   if (isShared && !passesByItself.test(error)) return 'every member has logged this error'

@@ -12,7 +12,7 @@ import type { RepairFacts } from './facts.ts'
 import { configKeptAt, holderOf } from './hold.ts'
 import { endLeading } from './led-client.ts'
 import { forgetThrough, markIn, readMark } from './own-store.ts'
-import { queueLeft, sendQueueOn } from './queue.ts'
+import { queueLeft, sendQueueOn } from './queue/old-queue.ts'
 import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 
 export const letGo: Step<'letGo', RepairFacts> = {

@@ -41,7 +41,7 @@ day(
   'a block that only one member has logged is signed again while that member is away',
   { breaks: /is signed twice/ },
   async (today) => {
-    expect(await restartsWithBlockIn(today, ['node-3'], () => today.cutOff('node-3'))).toHaveLength(1)
+    expect(await restartsWithBlockIn(today, ['node-3'], () => today.host('node-3').down())).toHaveLength(1)
   },
 )
 

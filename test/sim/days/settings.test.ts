@@ -1,5 +1,6 @@
 // The node's settings reach the members as the node reads them.
 import { expect } from 'vitest'
+import { parse } from 'yaml'
 import { configValues } from '../../../src/evnode/config/text.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
@@ -80,3 +81,52 @@ day('check sees the store that a variable has moved', async (today) => {
     'database-outside-home',
   ])
 })
+
+day("a setting that evha does not know passes at the binary's default", async (today) => {
+  edits(today, 'node-1', 'node:\n', 'indexer:\n  depth: 7\n  name: ""\n  label: usual\nnode:\n')
+  await today.check(0)
+  edits(today, 'node-1', 'depth: 7', 'depth: 8')
+  expect((await today.check(3)).blockers).toMatchObject([{ id: 'setting-unknown' }])
+})
+
+day(
+  'a secret, a path and an address that evha does not know migrate after the printed line',
+  async (today) => {
+    const [secret, file] = ['hunter2-of-the-indexer', '/etc/indexer/client.pem']
+    edits(
+      today,
+      'node-1',
+      'node:\n',
+      `indexer:\n  key: ${secret}\n  file: ${file}\n  at: 10.0.0.1:8000\nnode:\n`,
+    )
+    await today.runOnHost(
+      'node-1',
+      `mkdir -p /etc/indexer; echo ${secret} > ${file}; chmod 600 ${config} ${file}`,
+    )
+    const refused = await today.expectExit(3, 'migrate RUNBOOK')
+    const [, line = ''] = /settings: (\{.*?\})/.exec(refused.said) ?? []
+    expect(parse(line)).toEqual({
+      'indexer.key': 'secret',
+      'indexer.file': 'path',
+      'indexer.at': 'ownAddress',
+    })
+    await today.type('abort')
+    today.set('settings', parse(line))
+    const outputs = [refused, await today.expectExit(0, 'plan RUNBOOK'), await today.migrated()]
+    outputs.push(await today.expectExit(0, 'report --commands'), await today.expectExit(0, 'check RUNBOOK'))
+    expect(JSON.stringify(outputs)).not.toContain(secret)
+    for (const [k, { name, files }] of today.sim.hosts.entries()) {
+      expect(configValues(textOn(today, name)).get('indexer.at')).toBe(`10.0.0.${k + 1}:8000`)
+      expect(textOn(today, name, file)).toBe(`${secret}\n`)
+      const holders = files.below('').filter((path) => files.read(path)?.includes(secret))
+      expect(holders).toContain(config)
+      expect(holders.filter((path) => ((files.at(path)?.mode ?? 0) & 0o044) !== 0)).toEqual([])
+    }
+    // A member without such a file is not stopped, because it would not come back.
+    await today.runOnHost('node-2', `rm ${file}`)
+    expect((await today.check(3)).blockers).toMatchObject([{ id: 'start-files-lost', host: 'node-2' }])
+    const before = today.invocationOn('node-2')
+    await today.expectExit(3, `drill RUNBOOK --node node-2 ${confirm('drill')}`)
+    expect(today.invocationOn('node-2')).toBe(before)
+  },
+)

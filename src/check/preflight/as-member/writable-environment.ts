@@ -1,9 +1,11 @@
 // systemd runs the fence and the guard as root, with the variables of the node's unit. LD_PRELOAD and BASH_ENV run code there.
+
 import { resolve } from 'node:path/posix'
 import { reads, script } from '../../../base/command.ts'
+import { workingDirectory } from '../../../evnode/config/effective.ts'
 import { daStartDir, daStartFile } from '../../../evnode/unit/da-start.ts'
 import { environmentFiles } from '../../../evnode/unit/environment.ts'
-import { type Unit, unitValue } from '../../../evnode/unit/file.ts'
+import type { Unit } from '../../../evnode/unit/file.ts'
 import { variable } from '../../../evnode/unit/surroundings.ts'
 import { blocks, type Finding } from '../../../step/finding.ts'
 import { runOk } from '../../../step/run-command.ts'
@@ -16,8 +18,7 @@ interface Trusted {
 }
 
 function trustedBy(unit: Unit, { spec }: Host): Trusted[] {
-  const directory = unitValue(unit, 'Service', 'WorkingDirectory')?.replace(/^-/, '') ?? '/'
-  const start = directory === '~' ? variable(unit, 'HOME') : directory
+  const start = workingDirectory(unit)
   const named = (namedBy: string, paths: readonly string[]) =>
     paths.map((path) => ({ path: resolve('/', start, path), namedBy }))
   const words = (name: string, separator: RegExp) =>

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { reads, script } from '../../../base/command.ts'
 import { blocked } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
+import { refuseUnmetSettings } from '../../../cluster/member/start-needs.ts'
 import { clientOn, executionOn } from '../../../evm/execution.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig, type StartedNode, signerFile } from '../../../evnode/config/effective.ts'
@@ -97,6 +98,8 @@ export async function refuseUnmetNeeds(
   if (missing !== undefined)
     throw refuse(`${missing.name} is missing, and ${missing.written} needs it`, `bring ${missing.name} back`)
 
+  await refuseUnmetSettings(context, host, node)
+
   const { chainId, proposerAddress } = fact(context, 'check')
   if (readGenesis(await runOk(context, host, readFencedGenesis(spec))).chainId !== chainId)
     throw refuse(`${genesisPath(spec)} belongs to another chain`)
@@ -142,8 +145,14 @@ export async function refuseUnmetNeeds(
 export const keyFileOf = (spec: NodeSpec, node: StartedNode): string =>
   holdsContainer(node.unit) ? signerPath(spec) : signerFile(node)
 
-export const addressesOn = async (context: CommonContext, host: Host) =>
+const addressesOn = async (context: CommonContext, host: Host) =>
   readAddresses((await runCommand(context, host, listAddresses())).stdout)
+
+/** The addresses beside its own on which a node may listen. */
+export const otherAddresses = async (context: CommonContext, host: Host): Promise<string[]> =>
+  (await addressesOn(context, host))
+    .filter((own) => !/^(127\.|::1$|fe80:)/.test(own.ip) && !hasAddress([own], host.spec.address))
+    .map(({ ip }) => ip)
 
 /** Settings with which the node would start, but not as the node that evha expects. */
 export function wrongSettings(

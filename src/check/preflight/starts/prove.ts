@@ -10,7 +10,6 @@ import { tryBeside } from '../../../cluster/member/trial/smoke.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { refusesRaft } from '../../../evnode/log/errors.ts'
 import { lacksPrivateNetwork } from '../../../evnode/unit/trial.ts'
-import { hasAddress } from '../../../host/addresses.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
 import { containerFiles } from '../../../host/container/launcher.ts'
 import {
@@ -33,9 +32,9 @@ import { raftLinkFindings } from '../links.ts'
 import { changesOn, type FileChange } from './changes.ts'
 import { keepPresentFiles, type PlannedCopies, placesOfCopies, planCopies } from './copies.ts'
 import {
-  addressesOn,
   type FutureNode,
   type NextFiles,
+  otherAddresses,
   readFutureNode,
   refuseUnmetNeeds,
   type StartContext,
@@ -256,9 +255,7 @@ async function tryNode(
   // The launcher runs the image that the host has now.
   if (next[containerFiles(containerDir(spec)).compose])
     untried.add(`${spec.name}: the new image runs there, but the trial start used the current image`)
-  const others = (await addressesOn(context, host)).filter(
-    (own) => !/^(127\.|::1$|fe80:)/.test(own.ip) && !hasAddress([own], spec.address),
-  )
+  const moreAddresses = await otherAddresses(context, host)
   context.tell(`${spec.name}: starting its node on trial, in a private network`, 'detail')
   try {
     await tryBeside(
@@ -267,7 +264,7 @@ async function tryNode(
       {
         unit,
         config: next[configPath(spec)] ?? configPath(spec),
-        moreAddresses: others.map(({ ip }) => ip),
+        moreAddresses,
         ...(binary ? { binary } : {}),
       },
       changes.flatMap(({ added }) => added),

@@ -2,6 +2,7 @@ import { type Command, changes, sh } from '../../../base/command.ts'
 import { daAddressKey, pollingLogsKey } from '../../../evnode/config/da-polling.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import type { ConfigChanges } from '../../../evnode/config/text.ts'
+import { keyringOnly, withoutTxSigner } from '../../../evnode/config/tx-signer.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { withoutKeeper } from '../../../evnode/unit/da-start.ts'
 import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
@@ -34,6 +35,8 @@ export interface OnTrial {
   /** The unit without the node; null beside the live sequencer, which runs with the same lines. */
   readonly frame: string | null
   readonly alone: string
+  /** The same with `da.tx_signer`, which `alone` switches off; null for a node without one. */
+  readonly withSigner: string | null
   /** The member's unit itself. */
   readonly unit: Unit
   /** Commands that run before each start of the node; they also take time in the window. */
@@ -53,26 +56,35 @@ export async function prepareTrialUnit(context: TrialContext, host: Host): Promi
   const besideLive = isStaged(context, host)
   const tellsWhenUp = holdsContainer(unit)
   const key = spec.kms === undefined ? {} : { key: throwawayKey(spec) }
+  // The trial itself says best what is wrong with files that cannot be read.
+  const future = context.dryRun ? null : await orNull(context, () => readFutureSettings(context, host, unit))
+  const signer = future?.config.txSigner
   const input = {
     name: spec.unit,
     home: scratchOf(spec),
     address: spec.address,
     besideLive,
     tellsWhenUp,
+    ...(tellsWhenUp ? { raftDir: spec.raftDir } : {}),
     ...key,
     ...context.instead,
     settings: {
       // A higher level would hide the line with its namespaces.
       ...(context.continuesSource ? { 'log.level': 'info' } : {}),
-      ...(await withoutDaKey(context, host, unit)),
+      ...withoutDaKey(future?.config.daAddress ?? ''),
+      ...(signer === undefined ? {} : withoutTxSigner),
       ...context.instead?.settings,
     },
   }
   const frame = besideLive ? null : frameUnit(unit, input)
-  const alone = aloneUnit(unit, tellsWhenUp ? { ...input, raftDir: spec.raftDir } : input)
+  const alone = aloneUnit(unit, input)
   return {
     frame,
     alone,
+    withSigner:
+      signer === undefined
+        ? null
+        : aloneUnit(unit, { ...input, settings: { ...input.settings, ...keyringOnly(spec.home, signer) } }),
     unit,
     digest: sha256(`${frame ?? ''}\n${alone}`),
     hasCommandsBefore: !besideLive && unitList(unit, 'Service', 'ExecStartPre').length > 0,
@@ -93,13 +105,8 @@ export async function readFutureSettings(context: TrialContext, host: Host, unit
 }
 
 /** A node that cannot reach DA logs its whole address, and a private network has no DA (node.md: Polling DA). */
-async function withoutDaKey(context: TrialContext, host: Host, unit: Unit): Promise<ConfigChanges> {
-  // The trial itself says best what is wrong with files that cannot be read.
-  const future = context.dryRun ? null : await orNull(context, () => readFutureSettings(context, host, unit))
-  return future !== null && pollingLogsKey(future.config.daAddress)
-    ? { [daAddressKey]: 'http://127.0.0.1:1' }
-    : {}
-}
+const withoutDaKey = (daAddress: string): ConfigChanges =>
+  pollingLogsKey(daAddress) ? { [daAddressKey]: 'http://127.0.0.1:1' } : {}
 
 /**
  * The future or present unit of the member with the drop-ins of others. Its permit and the keeper of its DA

@@ -12,6 +12,7 @@ import type { Smoke } from '../../../step/facts.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../../step/step.ts'
 import { installScratch, type OnTrial, prepareTrialUnit, readFutureSettings } from './future-unit.ts'
+import { tryKeyring } from './keyring.ts'
 import { proveNamespaces } from './namespaces.ts'
 import { makeThrowawayKey, trySigning } from './signing.ts'
 import {
@@ -104,6 +105,7 @@ export async function tryKept(context: TrialContext, host: Host): Promise<void> 
     await runOk(context, host, installScratch(context, host.spec))
     if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
     await tryKms(context, host, unit)
+    await tryKeyring(context, host, unit)
     await startTrial(context, host, 'smoke', unit.alone)
     await seenRunning(context, host)
     if (!(await proveNamespaces(context, host)))
@@ -132,6 +134,7 @@ export async function tryBeside(
     const frame = addedFrameUnit(files.unit, spec.unit, added)
     if (frame !== null) await startTrial(context, host, 'frame', frame)
     await tryKms(context, host, unit)
+    await tryKeyring(context, host, unit)
     await startTrial(context, host, 'smoke', unit.alone)
     await seenBootstrapped(context, host)
   })
@@ -181,6 +184,7 @@ async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
   if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
   const beforeMs = unit.hasCommandsBefore ? context.now() - beganMs : 0
   const signs = await tryKms(context, host, unit)
+  await tryKeyring(context, host, unit)
   const framedMs = context.now()
   await startTrial(context, host, 'smoke', unit.alone)
   refuseOthers(context, host, await seenBootstrapped(context, host))

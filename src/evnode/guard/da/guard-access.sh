@@ -11,6 +11,8 @@ refusalSeconds=10
 # Sets $funds to the highest balance of the accounts that the node's settings name, or else of the DA node's own; to '' if unknown.
 read_funds() {
   local accounts answers amount
+  # The DA node knows nothing of the signer's account.
+  ! has_tx_signer || { funds='' && return; }
   accounts=$({ print_config && tr '\0' '\n' < "/proc/$pid/cmdline"; } | sed 's/#.*//' | grep -oE 'celestia1[0-9a-z]{38,58}' | sort -u | head -n 20 | sed 's/.*/"&"/')
   # shellcheck disable=SC2086 # One request for each account.
   answers=$(if [ -z "$accounts" ]; then ask_da state.Balance ''; else ask_da state.BalanceForAddress $accounts; fi)
@@ -29,10 +31,19 @@ takes_waiting_blocks() {
   done | timeout 10 curl -q -s -K - 2>/dev/null | tr ']' '\n' | grep -o '"txs":.*' | head -c "$submissionMax" | wc -c)"
 }
 
+# The guard speaks no gRPC, so it knows only whether the endpoint takes a connection.
+try_signer_endpoint() {
+  local connectedAfter
+  connectedAfter=$(daWait=3 on_submit_route da_options | sed '/^url/s,https:,http:,' | curl -q -s -o /dev/null -K - -w '%{time_connect}')
+  [[ $connectedAfter == *[1-9]* ]] && access=1 || access=0
+  ((access))
+}
+
 # Fails when the DA node cannot submit. Sets $access to all that the guard knows of it. Celestia checks the token and its consensus node
 # before it rejects an empty submission, which costs nothing.
 try_submission() {
   local funds isTaken=0 daWait=10 answersMax=100000
+  ! has_tx_signer || { try_signer_endpoint; return; }
   [[ ! $(ask_da blob.Submit '[],{}') =~ \"result\"|no\ blobs\ provided ]] || isTaken=1
   read_funds
   access="$isTaken ${funds:--} $(cksum <<< "${setting[da.address]:-} ${setting[da.auth_token]:-}")"

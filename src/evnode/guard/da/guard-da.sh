@@ -24,6 +24,18 @@ read_node_environment() {
   done < "/proc/$nodePid/environ"
 } 2>/dev/null
 
+has_tx_signer() { [ "${setting[da.tx_signer.enabled]:-}" = true ]; }
+
+# on_submit_route COMMAND...: runs it with the route that submits in the place of DA's. Go chooses the proxy of a gRPC endpoint as for https.
+on_submit_route() {
+  has_tx_signer || { "$@"; return; }
+  local address=${setting[da.address]:-} token=${setting[da.auth_token]:-} endpoint=${setting[da.tx_signer.grpc_address]:-} code=0
+  setting[da.address]=https://${endpoint##*/} setting[da.auth_token]=''
+  "$@" || code=$?
+  setting[da.address]=$address setting[da.auth_token]=$token
+  return "$code"
+}
+
 # Sets $daUrl, and $daProxy as Go chooses it: never for this host itself. It fails for a proxy with a path, by which curl opens a socket's file.
 read_da_route() {
   daUrl=${setting[da.address]:-}

@@ -120,4 +120,4 @@ refuse_da() {
 }
 
 # It also fails where a pause would hit another member too, or would stop the blocks.
-begin_da_pause() { [[ " ${peers[*]}" != *" $raftHost/"* && ${setting[node.max_pending_headers_and_data]:-0} =~ ^(0|[1-9][0-9]{2,17})$ ]] && followsNames=1 refuse_da; }
+begin_da_pause() { [[ " ${peers[*]}" != *" $raftHost/"* && ${setting[node.max_pending_headers_and_data]:-0} =~ ^(0|[1-9][0-9]{2,17})$ ]] && followsNames=1 on_submit_route refuse_da; }

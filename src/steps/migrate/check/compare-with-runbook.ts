@@ -1,4 +1,5 @@
 import { paceFindings, predictPace } from '../../../check/preflight/as-member/pace.ts'
+import { unknownSettings } from '../../../check/preflight/as-member/unknown-settings.ts'
 import { daFindings } from '../../../check/preflight/da-findings.ts'
 import {
   besideUnits,
@@ -52,12 +53,15 @@ async function inspectAll(
   const hosts = await inspectHosts(context, findings)
   const { seen } = hosts
   const onSource = seen.find(({ host }) => host === source) ?? null
-  const [connections, links, chain, unitNeeds, talkers, da] = await Promise.all([
+  const [connections, links, chain, unitNeeds, talkers, unknown, da] = await Promise.all([
     connectionFindings(context, findings, config),
     roundTrips(context, context.nodes.map(dialled)),
     live === null ? null : tried(findings, source, () => liveFindings(context, live, config, onSource)),
     live === null || config === null ? [] : unitFindings(context, findings, seen, live.unit),
     live === null || config === null ? [] : userFindings(context, live, config),
+    live === null || config === null
+      ? null
+      : tried(findings, source, () => unknownSettings(context, source, live)),
     live === null || config === null
       ? null
       : daFindings(context, live, config, onSource && buildOf(onSource.survey)),
@@ -73,6 +77,7 @@ async function inspectAll(
     ...unitNeeds,
     ...seenFindings(context, hosts, live?.unit ?? null, apart),
     ...talkers,
+    ...(unknown ?? []),
   )
   const isComplete = live !== null && config !== null && onSource !== null && chain?.facts
   return {

@@ -1,9 +1,9 @@
-import { executionOn } from '../evm/execution.ts'
-import type { ExecutionClient } from '../evnode/execution.ts'
-import { exchange } from '../evnode/rpc/exchange.ts'
-import { testApplication } from '../evnode/unit/rehearsed.ts'
-import type { Host, NodesContext } from '../step/step.ts'
-import { proxiesOf } from './proxies.ts'
+import { executionOn } from '../../../evm/execution.ts'
+import type { ExecutionClient } from '../../../evnode/execution.ts'
+import { exchange } from '../../../evnode/rpc/exchange.ts'
+import { testApplication } from '../../../evnode/unit/rehearsed.ts'
+import type { Host, NodesContext } from '../../../step/step.ts'
+import { proxiesOf } from '../../../traffic/proxies.ts'
 
 const answerMaxMs = 10_000
 
@@ -16,7 +16,7 @@ export function wayToSend(context: NodesContext, leader: Host, client: Execution
   if (execution) return (raw) => execution.call('eth_sendRawTransaction', [`0x${raw.toString('hex')}`])
   const [proxy] = proxiesOf(context)
   const listen = context.runbook.traffic.route?.listen
-  if (proxy === undefined || listen === undefined || leader.spec.db !== 'testapp') return null
+  if (proxy === undefined || listen === undefined || leader.spec.db !== testApplication.db) return null
   const open = () => proxy.remote.tunnel({ host: listen.host || '127.0.0.1', port: listen.port })
   return (text) =>
     exchange(open, { ...testApplication.send(String(text)), timeoutMs: answerMaxMs, signal: context.signal })

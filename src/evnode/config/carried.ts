@@ -1,0 +1,28 @@
+// The files beside the chain's key that a node needs at its start, and that every member must have.
+import { resolve } from 'node:path'
+import { effectiveConfig, type StartedNode, settingValues, workingDirectory } from './effective.ts'
+import { type Described, describedAs } from './settings.ts'
+
+export interface Carried {
+  /** The setting that names it. */
+  readonly key: string
+  /** A file or a directory, absolute. */
+  readonly path: string
+}
+
+export const signerPassphraseKey = 'da.tx_signer.passphrase_file'
+
+/** Those of a node with these files and this home. A relative path that the runbook describes lies in the home. */
+export function carriedPaths(
+  node: StartedNode,
+  { home, settings }: { readonly home: string; readonly settings?: Described },
+): Carried[] {
+  const values = settingValues(node)
+  const { txSigner } = effectiveConfig(node)
+  const all: (readonly [key: string, base: string, written: string | undefined])[] = [
+    ['da.tx_signer.keyring_dir', home, txSigner && `${txSigner.keyringDir}/keyring-${txSigner.backend}`],
+    [signerPassphraseKey, txSigner ? workingDirectory(node.unit) : '', txSigner?.passphraseFile],
+    ...describedAs('path', settings).map((key) => [key, home, values.get(key)] as const),
+  ]
+  return all.flatMap(([key, base, written]) => (written ? { key, path: resolve('/', base, written) } : []))
+}
