@@ -228,8 +228,8 @@ test('a wish that cannot be written is reported', () => {
   expect(() => writeControl('/nowhere/at/all', 'abort')).toThrow(/could not be asked to abort/)
 })
 
-test('a source that reboots when it is asked for its decision costs the peers no Raft directory', async () => {
-  for (let nth = 5; nth <= 9; nth++) {
+test('a source that reboots when it is asked for its decision costs the peers no Raft directory, and no height is signed twice', async () => {
+  for (let nth = 5; nth <= 14; nth++) {
     const fault = { kind: 'host reboots', state: 'rollback.raftDirs', nth } as const
     const seen = await simulate({ seed: 5957101, nodes: 3, goal: 'roll back', faults: [fault], quiet: true })
     expect(seen.faults).toHaveLength(1)

@@ -36,7 +36,7 @@ export async function holdDown(
   context: MigrationContext,
   when: 'first' | 'again' | 'ranked',
 ): Promise<MigrationFacts['stopAll']> {
-  const kept = await armSwitches(context, when === 'ranked' ? 1 : context.quorum)
+  const kept = await armSwitches(context, when === 'ranked')
   const readDa = await sealFirst(context, when === 'first')
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
@@ -91,9 +91,12 @@ async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<s
 }
 
 /** Hosts whose dead-man switch is armed now. Throws when so many may have gone on by themselves. */
-async function armSwitches(context: MigrationContext, enough: number): Promise<readonly Host[]> {
+async function armSwitches(context: MigrationContext, isRanked: boolean): Promise<readonly Host[]> {
   if (!mayKeep(context)) return []
-  const taken = await isTakenBack(context)
+  const enough = isRanked ? 1 : context.quorum
+  // The commit is reverted on the strength of this look, so a guess that it has been must not hide a host that went on.
+  const mustSee = isRanked && context.facts.restoreBest !== undefined
+  const taken = await (mustSee ? isSeenTakenBack : isTakenBack)(context)
   const wanted = taken ? [context.source] : membersOf(context)
   const states = new Map<Host, Awaited<ReturnType<typeof inspectSwitch>>>()
   const { unreached } = await onReachable(context, wanted, async (host) => {
@@ -145,7 +148,7 @@ async function stopAndDisable(
 }
 
 /** The run goes on with the cluster: it is not stopped a second time unasked. */
-const overtaken = ({ run, runbook }: MigrationContext, wentOn: readonly string[]) =>
+export const overtaken = ({ run, runbook }: MigrationContext, wentOn: readonly string[]) =>
   new EvhaError({
     kind: 'interrupted',
     message: `the hosts have ended the rollback: ${wentOn.join(', ')} heard nothing from this workstation for ${runbook.window.deadManSeconds} s, or rebooted, and started the cluster again`,

@@ -19,9 +19,9 @@ import { runOk, stuck } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
-import { keepArmed } from './dead-man-switch.ts'
+import { inspectSwitch, keepArmed } from './dead-man-switch.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
-import { keepDown, mayKeep } from './hold-down.ts'
+import { keepDown, mayKeep, overtaken } from './hold-down.ts'
 
 /**
  * Gives the chain to the source alone. That is one change on one host, so there is no state in between. First evha
@@ -32,6 +32,9 @@ export async function revertCommit(context: MigrationContext): Promise<void> {
   const { source } = context
   const { spec } = source
   await keepDown(context, 'ranked')
+  // The source may have been silent just now. As a member again, its guard may have changed the store that was ranked.
+  if (mayKeep(context) && !context.dryRun && (await inspectSwitch(context, source)) === 'wentOn')
+    throw overtaken(context, [spec.name])
   await keepArmed(context, source)
   // After the operator's own choice, or a height that was signed twice, evha does not start the cluster by itself.
   const mayReturn = hasFallback(context.facts.weighRollback) && mayKeep(context)
