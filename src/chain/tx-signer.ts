@@ -30,7 +30,7 @@ export const signerFindings = (name: string, { place, isOpen }: SignerAnswer): F
         name,
         `it gets no connection to the consensus endpoint ${place} of da.tx_signer`,
         'a leader submits its blocks there, and no node starts without that endpoint',
-        `bring ${place} back, or open the way from ${name} to it; stop no member meanwhile`,
+        `bring ${place} back, or open the way from ${name} to it; keep every member running meanwhile`,
         'a connection from that host',
       )
     : notes(

@@ -40,9 +40,12 @@ const wholeTimeoutMs = 20_000
 export async function findCluster(context: NodesContext): Promise<FoundCluster> {
   const { nodes, source } = context
   await refuseClaimedCluster(context, source)
-  const inspections = await Promise.all(nodes.map((host) => inspectNode(context, host)))
-  const own = inspections[nodes.indexOf(source)]
+  const looks = nodes.map((host) => inspectNode(context, host))
+  // The source's failure is told first: beside a single sequencer whose files cannot be read, the others have no node.
+  await Promise.allSettled(looks)
+  const own = await looks[nodes.indexOf(source)]
   if (own === undefined) throw new Error('the source is one of the nodes')
+  const inspections = await Promise.all(looks)
   const chain = { ...settingsOf(own.files), ...(await chainOf(context, source)) }
   const clients = clientsIn(inspections)
   const cluster = clusterOf(context, { ...chain, ...clients })

@@ -65,6 +65,7 @@ const view = (
 test('paths, names and addresses of a container become those of its host', () => {
   expect(view(sequencer)).toEqual({
     home: '/var/lib/ev-node',
+    keyrings: [],
     rpc: '127.0.0.1:7331',
     words: [
       'start',

@@ -26,14 +26,9 @@ export const valueAt = (document: Document.Parsed, key: string): string | undefi
 /** The keys that evha may change in a node's configuration; all others stay as the operator wrote them. */
 function isOurs(key: string): boolean {
   const { is, members } = settings.get(key) ?? {}
-  // Only the runbook can make evha change a setting that the table lacks.
-  return (
-    is === undefined ||
-    is === 'evha' ||
-    is === 'ownAddress' ||
-    members !== undefined ||
-    /^(raft|node|da)\./.test(key)
-  )
+  // Only the runbook can make evha change a setting that the table lacks. A whole section is no setting.
+  if (is === undefined) return ![...settings.keys()].some((known) => known.startsWith(`${key}.`))
+  return is === 'evha' || is === 'ownAddress' || members !== undefined || /^(raft|node|da)\./.test(key)
 }
 
 export interface Merged {

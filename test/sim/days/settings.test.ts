@@ -20,6 +20,12 @@ day('dotted keys and bare numbers mean the same on the members', async (today) =
   }
 })
 
+day("a restart of a single sequencer names the line of its file that cannot be read", async (today) => {
+  edits(today, 'node-1', 'node:\n', 'node:\n\tlazy_mode: false\n')
+  const { stdout, stderr } = await today.type('restart RUNBOOK')
+  expect(stdout + stderr).toMatch(/evnode.yaml cannot be read: line \d+/)
+})
+
 day('members that would publish to another namespace do not come to the gate', async (today) => {
   edits(today, 'node-1', 'da:\n', 'da:\n  data_namespace: edited-since-the-start\n')
   const { said } = await today.expectExit(1, 'migrate RUNBOOK')

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # What the guard finds out about its member's own DA node: whether it answers, takes submissions, or is gone.
+. guard-da.sh
 . guard-pause-da.sh
 . guard-republish.sh
 

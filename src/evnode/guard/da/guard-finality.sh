@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What the guard observes of finality, and how it heals a DA-included height that has stopped (docs/dev/decisions/0015).
 . guard-republish.sh
+. guard-da.sh
 . guard-pause-da.sh
 
 begin_finality() {

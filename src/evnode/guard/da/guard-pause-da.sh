@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Keeps a producer from submitting to DA for a moment before it stops; it goes on making blocks. Its successor then repeats no header,
 # and has had time to read all that was submitted (docs/dev/decisions/0015).
-. guard-da.sh
+. guard-da-route.sh
 . guard-iptables.sh
 
 daPauseMax=60
