@@ -60,8 +60,12 @@ export async function usersThrough(
 }
 
 /** evha's promise to users, by the blocks. */
-export async function unnoticed(hosts: Hosts, work: () => Promise<unknown>): Promise<UsersCount> {
-  const count = await usersThrough(hosts, 5, work)
+export async function unnoticed(
+  hosts: Hosts,
+  work: () => Promise<unknown>,
+  perSecond = 5,
+): Promise<UsersCount> {
+  const count = await usersThrough(hosts, perSecond, work)
   process.stdout.write(`users: ${JSON.stringify(count)}\n`)
   expect(count).toMatchObject({ refused: 0, lost: 0, twice: 0 })
   expect(count.sent).toBeGreaterThan(10)

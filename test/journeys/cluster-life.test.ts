@@ -11,6 +11,8 @@ import { changesOf, filesOf } from '../hosts/files.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf } from '../hosts/hosts.ts'
+import { leaving } from '../hosts/leaving.ts'
+import { withSpelledSettings } from '../hosts/spelled-settings.ts'
 import { withTxSigner } from '../hosts/tx-signer.ts'
 import { withoutRunbook } from '../hosts/without-runbook.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -41,12 +43,16 @@ const setUps = {
   'tx-signer': onHosts(3, { slowDa: {} }),
   'tx-signer-compose': onHosts(3, { compose: true }),
   settings: onHosts(3, {}),
+  spelled: onHosts(3, {}),
+  leaving: onHosts(5, { intake: '127.0.0.1:9090' }),
 }
 
 journey('cluster life', { setUps }, (stage, setUp) => {
   if (setUp === 'moved') return withoutRunbook(stage)
   if (setUp.startsWith('tx-signer')) return withTxSigner(stage, setUp !== 'tx-signer')
   if (setUp === 'settings') return withChangedSettings(stage)
+  if (setUp === 'spelled') return withSpelledSettings(stage)
+  if (setUp === 'leaving') return leaving(stage)
   if (setUp === 'new-chain') {
     stage(
       'no node starts before the gate of a bootstrap, and an abort leaves nothing',

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, connect as dialTcp, type Socket } from 'node:net'
@@ -177,6 +178,8 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       )
       for (let k = 0; k < 3; k++) await kept.tend(new AbortController().signal)
       await expect.poll(() => streamed.mock.settledResults.map(({ type }) => type)).toEqual(['fulfilled'])
+      // A stream is open before its command has reached the host.
+      for (const { value } of streamed.mock.settledResults) await once(value.stdout, 'data')
       const [, far = expect.fail('no connection')] = proxy.swallow()
       // Answers that were under way have come by then.
       await sleep(3_000)

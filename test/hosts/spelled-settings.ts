@@ -1,0 +1,81 @@
+// The sequencer's settings are spelled in ways that only the node's own reader takes as meant.
+import { expect } from 'vitest'
+import { followerOf, leaderOf, makesBlocks } from '../site/blocks.ts'
+import type { Stage } from '../site/journey.ts'
+import { blocker, check, expectExit, migrates } from '../site/operator.ts'
+import { onAll, runOnHost, until } from '../site/site.ts'
+import { binary, config } from './fixes/acts.ts'
+import { environment } from './found-chain.ts'
+import { addressOf, type Hosts } from './hosts.ts'
+
+/** JavaScript reads the namespace as Infinity, rounds the one for data, and takes the token for decimal. */
+const odd = `raft.enable: false
+da.namespace: 00000000000000000000000000000000000000000006465766e6574
+da.data_namespace: 0x1234567890abcdef # ours
+da.auth_token: 0123
+`
+const announced = `/ip4/${addressOf('node-1')}/tcp/7676`
+const ofLaterNodes = `p2p.announce_addresses: ${announced}\ndb_badger_options: compression=none\n`
+
+const namespacesOn = (hosts: Hosts, host: string) =>
+  until(`the namespaces of ${host}`, async () => {
+    const answer = await hosts.rpcOf(host).namespace()
+    return answer.kind === 'ok' ? answer.value : undefined
+  })
+
+/** v1.2.3 has none of the later settings, and reads no variable. */
+const isLater = async (hosts: Hosts) =>
+  (await runOnHost(hosts, 'node-1', `${binary} start --help`)).stdout.includes('db_compactors')
+
+const restartsWith = (hosts: Hosts, host: string, edit: string) =>
+  runOnHost(hosts, host, `${edit} && systemctl restart ev-node`)
+
+export function withSpelledSettings(stage: Stage<Hosts>): void {
+  // The witness keeps the namespaces that it sees after the first stage.
+  stage(
+    'the sequencer restarts with dotted keys, a merge key, bare numbers and a last `---`',
+    async (hosts) => {
+      const later = await isLater(hosts)
+      const without =
+        '/^ *(data_namespace|namespace|auth_token|announce_addresses|db_badger_options|enable):/d'
+      const merged = '/^log:/,/^[a-z]/{/level:/d}; /^log:/a\\  <<: { level: info }'
+      await runOnHost(hosts, 'node-1', `sed -Ei -e '${without}' -e '${merged}' ${config}`)
+      await runOnHost(hosts, 'node-1', `cat >> ${config}`, `${odd}${later ? ofLaterNodes : ''}---\n`)
+      await expectExit(hosts, 0, 'restart RUNBOOK', 'restart')
+    },
+  )
+
+  stage('a store that a variable has moved is named, and a line that systemd drops is not', async (hosts) => {
+    const lines = `testapp_LOG.LEVEL=info\n${(await isLater(hosts)) ? 'testapp_DB_PATH=db\n' : ''}`
+    await runOnHost(hosts, 'node-1', `cat >> ${environment}`, lines)
+    expect((await check(hosts)).blockers.map(({ id }) => id)).toEqual(
+      lines.includes('DB_PATH') ? ['database-outside-home'] : [],
+    )
+    await runOnHost(hosts, 'node-1', `sed -i /DB_PATH/d ${environment}`)
+  })
+
+  stage('the members publish where the sequencer did, and only it announces its address', async (hosts) => {
+    const later = await isLater(hosts)
+    const before = await namespacesOn(hosts, 'node-1')
+    expect(before.data).not.toBe(before.header)
+    await migrates(hosts)
+    for (const host of hosts.names) expect(await namespacesOn(hosts, host), host).toEqual(before)
+    const texts = await onAll(hosts, `cat ${config}`)
+    for (const text of texts) expect(text).toContain(odd.replace('false', 'true'))
+    expect(texts.map((text) => /announce_addresses:.*tcp/.test(text))).toEqual([later, false, false])
+    if (later) await expectExit(hosts, 0, 'restart RUNBOOK --config db_compactors=3', 'restart')
+  })
+
+  stage('a follower that runs with another namespace blocks, and is not made leader', async (hosts) => {
+    const [leader, member] = [await leaderOf(hosts), await followerOf(hosts)]
+    await restartsWith(hosts, member, `sed -i s/0x1234567890abcdef/other/ ${config}`)
+    expect(await blocker(hosts, /da\.data_namespace/)).toMatchObject({ id: 'settings-differ', host: member })
+    const { code } = await hosts.evha(
+      ...['restart', hosts.runbook, '--leader', member, '--confirm', `restart=${hosts.chain}`],
+    )
+    expect([code === 0, await leaderOf(hosts)]).toEqual([false, leader])
+    await hosts.evha('abort')
+    await restartsWith(hosts, member, `sed -i 's/other # ours/0x1234567890abcdef # ours/' ${config}`)
+    await makesBlocks(hosts)
+  })
+}
