@@ -1,6 +1,6 @@
 // Each release in turn leaves a run at a gate, and today's evha ends it. So each also works on hosts that today's has changed.
 
-import { rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { type Build, buildText } from '../builds.ts'
@@ -23,6 +23,8 @@ import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 
 /** Returns the id of the run. */
 async function leftBy(commit: string, lab: Lab, line: Line, ...gates: string[]): Promise<string> {
+  // No release knows this choice, so today's evha must end their runs without it.
+  writeFileSync(lab.runbook, readFileSync(lab.runbook, 'utf8').replace('traffic: { proxies: [] }\n', ''))
   const { run, remove } = await releasedEvha(commit)
   const old = { ...lab, evha: (...args: string[]) => run(...args, '--state-dir', lab.stateDir) }
   return (await expectReport(old, 4, line, ...gates).finally(remove)).run
