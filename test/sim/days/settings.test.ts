@@ -20,7 +20,7 @@ day('dotted keys and bare numbers mean the same on the members', async (today) =
   }
 })
 
-day("a restart of a single sequencer names the line of its file that cannot be read", async (today) => {
+day('a restart of a single sequencer names the line of its file that cannot be read', async (today) => {
   edits(today, 'node-1', 'node:\n', 'node:\n\tlazy_mode: false\n')
   const { stdout, stderr } = await today.type('restart RUNBOOK')
   expect(stdout + stderr).toMatch(/evnode.yaml cannot be read: line \d+/)
