@@ -15,8 +15,11 @@ const known = { 151: { result: headers.slice(0, 2) } }
 
 /** Prints the highest block above the member's, the evidence that is missing, or `unknown`. */
 const compare = `compare_with_da 2; cat "$0/on-da" 2>/dev/null || cat "$0/da-lack" 2>/dev/null || echo unknown`
+/** The guard waits three blocks of DA for a synced head. Only a DA that stays behind uses that time up. */
+const patienceFor = ({ isFrozen, localHead }: Partial<Da>) =>
+  isFrozen === true || localHead !== undefined ? '' : 'daBlock=20; '
 const compared = (blobs: Da['blobs'], more: Partial<Da> = {}) =>
-  new FakeDa({ counters, blobs: { ...known, ...blobs }, ...more }).run(compare)
+  new FakeDa({ counters, blobs: { ...known, ...blobs }, ...more }).run(patienceFor(more) + compare)
 
 test.each<[string, Da['blobs'], string]>([
   ['nothing is lost', { 152: { result: null } }, '0'],
