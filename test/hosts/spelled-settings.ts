@@ -7,6 +7,7 @@ import { onAll, runOnHost, until } from '../site/site.ts'
 import { binary, config } from './fixes/acts.ts'
 import { environment } from './found-chain.ts'
 import { addressOf, type Hosts } from './hosts.ts'
+import { home } from './worlds.ts'
 
 /** JavaScript reads the namespace as Infinity, rounds the one for data, and takes the token for decimal. */
 const odd = `raft.enable: false
@@ -31,9 +32,9 @@ const restartsWith = (hosts: Hosts, host: string, edit: string) =>
   runOnHost(hosts, host, `${edit} && systemctl restart ev-node`)
 
 export function withSpelledSettings(stage: Stage<Hosts>): void {
-  // The witness keeps the namespaces that it sees after the first stage.
+  // The chain begins anew, because the witness looks for all its blocks in one pair of namespaces.
   stage(
-    'the sequencer restarts with dotted keys, a merge key, bare numbers and a last `---`',
+    'the sequencer starts with dotted keys, a merge key, bare numbers and a last `---`',
     async (hosts) => {
       const later = await isLater(hosts)
       const without =
@@ -41,7 +42,8 @@ export function withSpelledSettings(stage: Stage<Hosts>): void {
       const merged = '/^log:/,/^[a-z]/{/level:/d}; /^log:/a\\  <<: { level: info }'
       await runOnHost(hosts, 'node-1', `sed -Ei -e '${without}' -e '${merged}' ${config}`)
       await runOnHost(hosts, 'node-1', `cat >> ${config}`, `${odd}${later ? ofLaterNodes : ''}---\n`)
-      await expectExit(hosts, 0, 'restart RUNBOOK', 'restart')
+      await runOnHost(hosts, 'node-1', `systemctl stop ev-node; rm -r ${home}/data; systemctl start ev-node`)
+      await makesBlocks(hosts, 'node-1')
     },
   )
 
