@@ -10,7 +10,7 @@ import { onAll, runOnHost } from '../site/site.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { signer } from './fixes/acts.ts'
 import { passphrase } from './found-chain.ts'
-import { type Hosts, hostsDir } from './hosts.ts'
+import { type Hosts, homeOf, hostsDir } from './hosts.ts'
 import { unnoticed, withRoute } from './users.ts'
 
 const only = (hosts: Hosts, ...names: string[]): Hosts => ({
@@ -37,7 +37,8 @@ async function copiesOn(hosts: Hosts, ...names: string[]): Promise<string[]> {
   return found
 }
 
-const onMember = (name: string) => expect.arrayContaining([`${name} ${signer}`, `${name} ${passphrase}`])
+const onMember = (name: string) =>
+  expect.arrayContaining([`${name} ${homeOf(name)}/config/signer.json`, `${name} ${passphrase}`])
 
 export function leaving(stage: Stage<Hosts>): void {
   stage('after a rollback the peers have neither key nor passphrase', async (hosts) => {
