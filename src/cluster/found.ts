@@ -41,7 +41,7 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
   const { nodes, source } = context
   await refuseClaimedCluster(context, source)
   const looks = nodes.map((host) => inspectNode(context, host))
-  // The source's failure is told first: beside a single sequencer whose files cannot be read, the others have no node.
+  // evha reports the source's failure first. If the source is a single sequencer, the others fail only because they have no node.
   await Promise.allSettled(looks)
   const own = await looks[nodes.indexOf(source)]
   if (own === undefined) throw new Error('the source is one of the nodes')

@@ -9,7 +9,7 @@ import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
 import { blocks, type Finding } from '../../step/finding.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../step/step.ts'
-import { copiedDir } from '../keys/marks.ts'
+import { secretCopy } from '../keys/secret-copy.ts'
 
 /** Each file is a round trip of its own. */
 const filesMax = 200
@@ -41,12 +41,7 @@ export async function copyCarried(context: StepContext<MemberFacts>): Promise<vo
         name: file,
         path: file,
         sha256: digestInStream,
-        to: (spec) => ({
-          path: fileOn(spec),
-          owner: serviceUser(context, spec),
-          mode: '600',
-          mark: `${copiedDir(spec)}${fileOn(spec)}`,
-        }),
+        to: (spec) => secretCopy(spec, fileOn(spec), serviceUser(context, spec)),
       })
     }
   }

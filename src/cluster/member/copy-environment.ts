@@ -9,6 +9,7 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step/step.ts'
 import { copiedDir } from '../keys/marks.ts'
+import { secretCopy } from '../keys/secret-copy.ts'
 import { copyCarried } from './carried-files.ts'
 import { kmsFilesOf } from './install-container.ts'
 
@@ -72,12 +73,7 @@ export async function copyPassphrase(context: StepContext<MemberFacts>): Promise
     name: 'the passphrase',
     path: pathOn(source.spec),
     sha256: digestInStream,
-    to: (spec) => ({
-      path: pathOn(spec),
-      owner: serviceUser(context, spec),
-      mode: '600',
-      mark: `${copiedDir(spec)}${pathOn(spec)}`,
-    }),
+    to: (spec) => secretCopy(spec, pathOn(spec), serviceUser(context, spec)),
   })
 }
 
