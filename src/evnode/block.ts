@@ -1,4 +1,4 @@
-import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto'
+import { createPublicKey, hash, type KeyObject, verify } from 'node:crypto'
 import { isObject, type Json } from './json.ts'
 import { proposerAddressOf } from './signer.ts'
 import { bytesField, fieldsOf, messageField, varintField } from './wire.ts'
@@ -146,7 +146,7 @@ export function decodeHeader(bytes: Buffer): Header | undefined {
 
 /** The block's hash, base64: sha256 of the encoded header, equal to the next block's lastHeaderHash (node.md: Block hash). */
 export function blockHash(header: Header): string {
-  return createHash('sha256').update(encodeHeader(header)).digest('base64')
+  return hash('sha256', encodeHeader(header), 'base64')
 }
 
 /** True when `next` names `previousHash` as the block before it. */

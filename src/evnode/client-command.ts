@@ -1,5 +1,5 @@
 // The command line of ev-reth on a new host, from that of a running one.
-import { hostPort } from '../base/host-port.ts'
+import { hostPort, splitHostPort } from '../base/host-port.ts'
 import { isPrivate, isWildcard, type Move, movedListener, portOf } from './config/listeners.ts'
 import { networkFlags, networkSwitches, usualNetwork } from './reth-network.ts'
 
@@ -113,7 +113,7 @@ function changesFor(options: readonly Option[], own: OwnClient) {
   const { address, isContained, eth, engine } = own
   const ip = (host: string) => (host === 'localhost' ? '127.0.0.1' : host)
   const hostOn = (inContainer: string) => (host: string) =>
-    isContained ? inContainer : movedListener(hostPort(host, 1), address).replace(/^\[?(.*?)\]?:1$/, '$1')
+    isContained ? inContainer : (splitHostPort(movedListener(hostPort(host, 1), address))?.host ?? host)
   const http = valueIn(options, '--http.addr') ?? '127.0.0.1'
   const httpPort = valueIn(options, '--http.port') ?? '8545'
   const always = new Map([

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { decodeHeader, encodeHeader, type Header, libp2pPublicKey, rawPublicKey, signedBy } from './block.ts'
 import { dataHashOf } from './block-data.ts'
 import { proposerAddressOf } from './signer.ts'
@@ -32,7 +32,7 @@ export function decodeHeaderBlob(blob: Buffer): HeaderBlob | undefined {
   const proposer = raw === undefined ? '' : proposerAddressOf(raw)
   return {
     header,
-    hash: createHash('sha256').update(headerBytes).digest('base64'),
+    hash: hash('sha256', headerBytes, 'base64'),
     signature,
     signerAddress,
     signerPubKey,

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { bytesField, objectIn } from './json.ts'
 
 /** The part of a signer that is known without its passphrase. */
@@ -11,7 +11,7 @@ export interface Signer {
  * The proposer address (base64) of a raw Ed25519 public key of 32 bytes: its untruncated sha256 (node.md: Proposer).
  */
 export function proposerAddressOf(publicKey: Buffer): string {
-  return createHash('sha256').update(publicKey).digest('base64')
+  return hash('sha256', publicKey, 'base64')
 }
 
 /**

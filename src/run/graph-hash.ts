@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { RunMachine } from '../machine/decider.ts'
 import { graphText } from '../machine/graph.ts'
 import type { Procedure } from './procedure.ts'
@@ -7,9 +7,9 @@ const hashes = new WeakMap<RunMachine, string>()
 
 /** sha256, hex, of a procedure's present table; each journal, plan and rehearsal names the table it was made with. */
 export function graphHash({ machine }: Pick<Procedure, 'machine'>): string {
-  const hash = hashes.get(machine) ?? createHash('sha256').update(graphText(machine)).digest('hex')
-  hashes.set(machine, hash)
-  return hash
+  const known = hashes.get(machine) ?? hash('sha256', graphText(machine))
+  hashes.set(machine, known)
+  return known
 }
 
 /** True when the present procedure can continue a run of the table with this digest. */

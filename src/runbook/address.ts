@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net'
+import { withoutBrackets } from '../base/host-port.ts'
 
 export { hostPort } from '../base/host-port.ts'
 
@@ -24,7 +25,7 @@ export function parseAddress(text: string): Address | AddressProblem {
   const host = text.startsWith('[') && text.endsWith(']') ? text.slice(1, -1) : text
   if (host.trim() === '') return 'empty'
   if (host === '*') return 'unspecified'
-  if (host.includes(':')) return host === text.replace(/^\[|\]$/g, '') ? ipv6Address(host) : 'malformed'
+  if (host.includes(':')) return host === withoutBrackets(text) ? ipv6Address(host) : 'malformed'
   return namedOrIpv4(host)
 }
 

@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
 
 /** A key of the right length for a node without one, so that a dry run can show the files with a peer id. */
-const dryRunKey = (name: string) => createHash('sha256').update(`evha, on paper: ${name}`).digest()
+const dryRunKey = (name: string) => hash('sha256', `evha, on paper: ${name}`, 'buffer')
 
 /** Public node keys, base64, by node name, with a paper key for each missing one (''). */
 export function withDryRunKeys(keys: Readonly<Record<string, string>>): Record<string, string> {

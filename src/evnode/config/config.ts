@@ -1,3 +1,4 @@
+import { splitHostPort } from '../../base/host-port.ts'
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
 import { type AgreedValues, agreedValues } from './agreement.ts'
@@ -117,7 +118,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
   const daBlockTimeMs = ms('da.block_time', 0) || 6_000
   return {
     dbPath: text('db_path', 'data'),
-    rpc: hostPort(rpcListen),
+    rpc: reachedAt(rpcListen),
     rpcListen,
     prometheusListen: instrument('prometheus', ':26660'),
     pprofListen: instrument('pprof', ':6060'),
@@ -216,11 +217,9 @@ function list(text: string): readonly string[] {
 }
 
 /** `host:port`, `[v6]:port` or `:port`; for a host that means every address, loopback. */
-function hostPort(address: string): { host: string; port: number } {
-  const [, host = '', port] = /^(.*):(\d+)$/.exec(address) ?? []
-  const bare = host.replace(/^\[|\]$/g, '')
-  const everywhere = bare === '' || bare === '0.0.0.0' || bare === '::'
-  return { host: everywhere ? '127.0.0.1' : bare, port: Number(port ?? 7331) }
+function reachedAt(address: string): { host: string; port: number } {
+  const { host, port } = splitHostPort(address) ?? { host: '', port: 7331 }
+  return { host: ['', '0.0.0.0', '::'].includes(host) ? '127.0.0.1' : host, port }
 }
 
 function multiaddressPort(address: string): number | undefined {

@@ -1,5 +1,5 @@
-import { isIP } from 'node:net'
-import { hostPort } from '../../base/host-port.ts'
+import { BlockList, isIP, isIPv6 } from 'node:net'
+import { hostPort, splitHostPort, withoutBrackets } from '../../base/host-port.ts'
 import type { NodeConfig } from './config.ts'
 import { type Described, describedAs, keysWhere } from './settings.ts'
 import { type ConfigChanges, configValues } from './text.ts'
@@ -25,7 +25,7 @@ export function namedPorts(config: NodeConfig): ReadonlyMap<number, string> {
 }
 
 /** The host of `host:port`, `[v6]:port` or `:port`, without brackets. */
-const hostOf = (address: string): string => address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '')
+const hostOf = (address: string): string => splitHostPort(address)?.host ?? withoutBrackets(address)
 
 export const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].includes(hostOf(address))
 
@@ -34,11 +34,15 @@ export const isLocalhost = (host: string): boolean => ['127.0.0.1', '::1', 'loca
 
 export const isLoopback = (host: string): boolean => isLocalhost(host) || host.startsWith('127.')
 
+const privateNetworks = new BlockList()
+privateNetworks.addSubnet('10.0.0.0', 8)
+privateNetworks.addSubnet('172.16.0.0', 12)
+privateNetworks.addSubnet('192.168.0.0', 16)
+privateNetworks.addSubnet('100.64.0.0', 10)
+privateNetworks.addSubnet('fc00::', 7, 'ipv6')
+
 /** An address that the internet does not route. */
-export const isPrivate = (ip: string) =>
-  /^(10\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][\da-f]{2}:)/.test(
-    ip,
-  )
+export const isPrivate = (ip: string) => privateNetworks.check(ip, isIPv6(ip) ? 'ipv6' : 'ipv4')
 
 /** The addresses of the node whose settings are copied, and of the node that gets them. */
 export interface Move {

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { type ExecutionClient, executionFlags } from '../execution.ts'
 import type { NodeConfig } from './config.ts'
 import type { ConfigChanges } from './text.ts'
@@ -33,9 +33,7 @@ export function settingsOf(config: NodeConfig): Settings {
 
 /** sha256, hex, over the settings. */
 export function settingsDigest(config: NodeConfig): string {
-  return createHash('sha256')
-    .update(JSON.stringify(settingsOf(config)))
-    .digest('hex')
+  return hash('sha256', JSON.stringify(settingsOf(config)))
 }
 
 /** A chain with one block a second, as in the public guides. */

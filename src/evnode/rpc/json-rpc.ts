@@ -3,6 +3,7 @@ import { unescape as decoded } from 'node:querystring'
 import type { Duplex } from 'node:stream'
 import { connect, createSecureContext, type SecureContext } from 'node:tls'
 import { withoutAddressKeys } from '../../base/address-keys.ts'
+import { withoutBrackets } from '../../base/host-port.ts'
 import { Secret } from '../../base/secret.ts'
 import { isObject, objectOr } from '../json.ts'
 import { type Exchanged, exchange, type Open, withoutEmpty } from './exchange.ts'
@@ -26,7 +27,7 @@ export function urlTarget(address: string): UrlTarget | undefined {
   const tls = url.protocol === 'https:' || url.protocol === 'wss:'
   const port = url.port === '' ? (tls ? 443 : 80) : Number(url.port)
   const target = {
-    host: url.hostname.replace(/^\[|\]$/g, ''),
+    host: withoutBrackets(url.hostname),
     port,
     tls,
     path: `${url.pathname}${url.search}`,

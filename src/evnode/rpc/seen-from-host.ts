@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { posix } from 'node:path'
-import { hostPort } from '../../base/host-port.ts'
+import { hostPort, splitHostPort } from '../../base/host-port.ts'
 import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { kmsFileKey } from '../config/kms.ts'
@@ -148,7 +148,7 @@ function rpcOf(
 function p2pOf({ config }: HostView, ports: HostPorts): string {
   const [, port] = /^\/ip4\/0\.0\.0\.0\/tcp\/(\d+)$/.exec(config.p2pListen) ?? []
   if (port === undefined) return config.p2pListen
-  const [, host = '', outside = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(ports.shared(Number(port))) ?? []
+  const { host = '', port: outside = '' } = splitHostPort(ports.shared(Number(port))) ?? {}
   return `/ip${isIP(host)}/${host}/tcp/${outside}`
 }
 

@@ -1,7 +1,9 @@
 // The runbook of a cluster that runs already. Every value is read on its member, because evha chose none of them.
+
 import { posix } from 'node:path'
 import { reads, script } from '../../base/command.ts'
 import { blocked, EvhaError, failureOf, usage } from '../../base/errors.ts'
+import { splitHostPort } from '../../base/host-port.ts'
 import { defaultP2pPort, defaultRaftDir } from '../../evnode/config/config.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { memberAddress } from '../../runbook/words.ts'
@@ -59,8 +61,8 @@ async function memberOf(at: NamedHost, found: FoundSource, first: FoundSource): 
   if (!raft.enable) throw notOfIt(`${found.unit.name} starts its node without Raft`)
   if (raft.nodeId !== listed.nodeId && !listed.peers.map(idOf).includes(raft.nodeId))
     throw notOfIt(`raft.peers of ${listed.nodeId} does not name its id, ${raft.nodeId}`)
-  const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(raft.address) ?? []
-  if (host === undefined)
+  const { host, port } = splitHostPort(raft.address) ?? {}
+  if (!host)
     throw blocked(
       `${at.name}: its Raft address is ${JSON.stringify(raft.address)}, which is not host:port`,
       'write the address that the other members have for it in raft.peers',

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import * as z from 'zod'
 import { usage } from '../../base/errors.ts'
@@ -33,7 +33,7 @@ const envelope = z.object({
 })
 
 /** sha256, hex, over the plan in the file. */
-const digestOf = (plan: unknown) => createHash('sha256').update(JSON.stringify(plan)).digest('hex')
+const digestOf = (plan: unknown) => hash('sha256', JSON.stringify(plan))
 
 /** True for a file that claims to be a saved plan; `readPlan` finds its errors. */
 export function isPlanFile(path: string): boolean {

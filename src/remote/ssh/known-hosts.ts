@@ -1,4 +1,4 @@
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
+import { createHmac, hash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { usage } from '../../base/errors.ts'
 
@@ -35,7 +35,7 @@ function hostName(host: string, port: number): string {
 
 /** `SHA256:…`, as `ssh-keygen -l` prints it. */
 export function fingerprint(key: Buffer): string {
-  return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`
+  return `SHA256:${hash('sha256', key, 'base64').replace(/=+$/, '')}`
 }
 
 /** The type in the first field of a public key blob, e.g. `ssh-ed25519`. */

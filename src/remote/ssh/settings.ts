@@ -1,6 +1,7 @@
 import { homedir, userInfo } from 'node:os'
 import { reads } from '../../base/command.ts'
 import { usage } from '../../base/errors.ts'
+import { withoutBrackets } from '../../base/host-port.ts'
 import { runLocal } from '../local.ts'
 
 /** A login as written; the operator's own ssh fills in the rest. */
@@ -106,7 +107,7 @@ function agentOf(written: string, path: (written: string) => string): string | u
 /** `[user@]host[:port]` or `ssh://[user@]host[:port]`. */
 function jumpOf(written: string): AskedLogin {
   const found = /^(?:ssh:\/\/)?(?:([^@]+)@)?(\[[^\]]+\]|[^:]+)(?::(\d{1,5}))?$/.exec(written.trim())
-  const host = found?.[2]?.replace(/^\[|\]$/g, '')
+  const host = found?.[2] && withoutBrackets(found[2])
   if (host === undefined) throw usage(`${written} is not a valid jump host`, 'write ProxyJump USER@HOST:PORT')
   return {
     host,

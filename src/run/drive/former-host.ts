@@ -1,5 +1,7 @@
 // A member that leaves is no longer in the runbook, so its login comes from elsewhere.
+
 import { rethrowUnless } from '../../base/errors.ts'
+import { splitMember } from '../../base/host-port.ts'
 import { raftMembers } from '../../host/members.ts'
 import { listRuns, type RunFiles } from '../../journal/runs.ts'
 import { loadRunbook } from '../../runbook/load.ts'
@@ -34,7 +36,7 @@ function formerSpec({ stateDir, runbook }: OpenRun, member: string): NodeSpec | 
     if (known !== undefined) return known
   }
   const { source } = runbook
-  const [, name, address] = /^(.+)@\[?([^\]]+)\]?:\d+$/.exec(member) ?? []
+  const { name, host: address } = splitMember(member) ?? {}
   if (name === undefined || address === undefined || source.ssh.host !== source.address) return undefined
   return { ...source, name, address, ssh: { ...source.ssh, host: address } }
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as z from 'zod'
@@ -68,7 +68,7 @@ export type RehearsalRecord = z.infer<typeof record>
 export function subjectDigest(of: Subject): string {
   const { binarySha256, settingsSha256, timing, nodes, evhaVersion, graphHash } = of
   const fields = [binarySha256, settingsSha256, timing, nodes, evhaVersion, graphHash]
-  return createHash('sha256').update(JSON.stringify(fields)).digest('hex')
+  return hash('sha256', JSON.stringify(fields))
 }
 
 const directory = (stateDir: string) => join(stateDir, 'rehearsals')

@@ -1,5 +1,7 @@
 // What the hosts that do not answer over SSH may still do, or may have signed.
+
 import { blocked } from '../../base/errors.ts'
+import { splitMember } from '../../base/host-port.ts'
 import { quorumOf } from '../../base/quorum.ts'
 import { readMembership } from '../../check/inspect/membership.ts'
 import { unlistedMembers } from '../../check/rules/membership.ts'
@@ -56,8 +58,8 @@ export async function unlistedIn(
   if (from === undefined || unlisted.length === 0) return []
   const open = await Promise.all(
     unlisted.map((member) => {
-      const [, host = '', port = ''] = /@\[?(.*?)\]?:(\d+)$/.exec(member) ?? []
-      return isOpen(context, from, { host, port: Number(port) })
+      const { host = '', port = 0 } = splitMember(member) ?? {}
+      return isOpen(context, from, { host, port })
     }),
   )
   const up = [...running, ...unlisted.filter((_, k) => open[k])]

@@ -1,4 +1,5 @@
 import { blocked } from '../../base/errors.ts'
+import { splitMember } from '../../base/host-port.ts'
 import { quorumOf } from '../../base/quorum.ts'
 import { isIn, probeMembers } from '../../cluster/members.ts'
 import { isOpen } from '../../host/links.ts'
@@ -67,9 +68,8 @@ export async function refuseLeaversUp(context: ReplaceContext, { stays, leaves }
   const { source } = context
   const up: { name: string; host: string }[] = []
   for (const one of leaves) {
-    const [, host = '', port = ''] = /@\[?([^\]]+)\]?:(\d+)$/.exec(one) ?? []
-    if (await isOpen(context, source, { host, port: Number(port) }))
-      up.push({ name: one.split('@')[0] ?? one, host })
+    const { name = one, host = '', port = 0 } = splitMember(one) ?? {}
+    if (await isOpen(context, source, { host, port })) up.push({ name, host })
   }
   if (up.length === 0) return
   const isOne = up.length === 1

@@ -1,3 +1,4 @@
+import { splitMember } from '../../base/host-port.ts'
 import { Secret } from '../../base/secret.ts'
 import { changedDa } from '../../chain/da/runbook-route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
@@ -46,8 +47,10 @@ function wantedOn(context: ReplaceContext, host: Host): readonly WantedRaftDir[]
 function oldNodes(context: ReplaceContext): NodeSpec[] {
   const { leaves } = fact(context, 'check')
   const gone = leaves.flatMap((one) => {
-    const [, name = '', address = '', port = ''] = /^([^@]+)@\[?([^\]]+)\]?:(\d+)$/.exec(one) ?? []
-    return name === '' ? [] : [{ ...context.source.spec, name, address, raftPort: Number(port) }]
+    const member = splitMember(one)
+    return member === null
+      ? []
+      : [{ ...context.source.spec, name: member.name, address: member.host, raftPort: member.port }]
   })
   return [...hostsThat(context, 'stays').map(({ spec }) => spec), ...gone]
 }

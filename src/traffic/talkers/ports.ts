@@ -1,4 +1,5 @@
 import { reads, sh } from '../../base/command.ts'
+import { splitHostPort } from '../../base/host-port.ts'
 import { defaultClientP2pPort, isLocalhost } from '../../evnode/config/listeners.ts'
 import { socketOf } from '../../host/sockets.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -62,8 +63,8 @@ function published(one: OpenPort, lines: readonly (readonly string[])[]): OpenPo
   const outside = isLocalhost(one.host)
     ? ''
     : (lines.find(([inside]) => inside === `${one.port}/tcp`)?.[2] ?? '')
-  const [, host, port] = /^\[?([\da-f.:]+?)\]?:(\d+)$/.exec(outside) ?? []
+  const { host, port = one.port } = splitHostPort(outside) ?? {}
   const inside = { port: one.port, isPublished: host !== undefined }
   if (host === undefined) return { ...one, inside }
-  return { ...one, host: ['0.0.0.0', '::'].includes(host) ? '*' : host, port: Number(port), inside }
+  return { ...one, host: ['0.0.0.0', '::'].includes(host) ? '*' : host, port, inside }
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { withKeyIn, withoutQuorum } from '../../../evnode/config/raft-changes.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { addedFrameUnit } from '../../../evnode/unit/trial.ts'
@@ -88,9 +88,7 @@ export async function removeTrials(context: TrialContext): Promise<void> {
 /** The chain, members, addresses and attempt for which a Raft directory is valid. After any change it is made again. */
 export function stampOf(context: TrialContext): string {
   const members = raftMembers(context.runbook)
-  return createHash('sha256')
-    .update(JSON.stringify([context.runbook.chain, members, context.run, context.attempt]))
-    .digest('hex')
+  return hash('sha256', JSON.stringify([context.runbook.chain, members, context.run, context.attempt]))
 }
 
 /** Moves the Raft directory of a member aside and bootstraps a new one, while the cluster runs. */
@@ -103,10 +101,10 @@ export async function tryKept(context: TrialContext, host: Host): Promise<void> 
   await ended(context, host, async () => {
     const unit = await prepareTrialUnit(context, host)
     await runOk(context, host, installScratch(context, host.spec))
-    if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
+    if (unit.unitWithoutNode !== null) await startTrial(context, host, 'frame', unit.unitWithoutNode)
     await tryKms(context, host, unit)
     await tryKeyring(context, host, unit)
-    await startTrial(context, host, 'smoke', unit.alone)
+    await startTrial(context, host, 'smoke', unit.nodeOnlyUnit)
     await seenRunning(context, host)
     if (!(await proveNamespaces(context, host)))
       context.tell(`evha could not compare the DA namespaces of ${host.spec.name} with the live sequencer's`)
@@ -135,7 +133,7 @@ export async function tryBeside(
     if (frame !== null) await startTrial(context, host, 'frame', frame)
     await tryKms(context, host, unit)
     await tryKeyring(context, host, unit)
-    await startTrial(context, host, 'smoke', unit.alone)
+    await startTrial(context, host, 'smoke', unit.nodeOnlyUnit)
     await seenBootstrapped(context, host)
   })
 }
@@ -181,16 +179,16 @@ async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
   const unit = await prepareTrialUnit(context, host)
   await runOk(context, host, installScratch(context, host.spec))
   const beganMs = context.now()
-  if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
+  if (unit.unitWithoutNode !== null) await startTrial(context, host, 'frame', unit.unitWithoutNode)
   const beforeMs = unit.hasCommandsBefore ? context.now() - beganMs : 0
   const signs = await tryKms(context, host, unit)
   await tryKeyring(context, host, unit)
   const framedMs = context.now()
-  await startTrial(context, host, 'smoke', unit.alone)
+  await startTrial(context, host, 'smoke', unit.nodeOnlyUnit)
   refuseOthers(context, host, await seenBootstrapped(context, host))
   const upMs = context.now()
   await runOk(context, host, endUnit(trialUnit(host.spec, 'smoke')))
-  await startTrial(context, host, 'smoke', unit.alone)
+  await startTrial(context, host, 'smoke', unit.nodeOnlyUnit)
   await seenRunning(context, host)
   const namesNamespaces = await proveNamespaces(context, host)
   return { ms: beforeMs + upMs - framedMs, unit: unit.digest, signs, namesNamespaces }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { isTable } from '../../../../evnode/store/store.ts'
 import type { Stores } from '../../../../host/listing/listed-stores.ts'
 import {
@@ -48,7 +48,5 @@ export function sha256Of(stores: Stores, { spec: { name } }: Host): string {
 
 function digestOf(manifest: Manifest, before: string): string {
   const lines = [...manifest].map(([path, { size, digest }]) => `${path}\t${size}\t${digest}\n`)
-  return createHash('sha256')
-    .update(`${before}\n${lines.sort().join('')}`)
-    .digest('hex')
+  return hash('sha256', `${before}\n${lines.sort().join('')}`)
 }
