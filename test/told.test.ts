@@ -34,12 +34,15 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
 })
 
 test('such a cure is only shown for an idle host', () => {
-  const found = whereIdle('mv a b', warns('file-exists', 'node-2', 'what', 'why', 'name another one', 'seen'))
+  const found = whereIdle(
+    'mv a b',
+    warns('file-exists', 'node-2', { what: 'what', why: 'why', cure: 'name another one', evidence: 'seen' }),
+  )
   expect(chooseCure(found, new Set(['node-2']))).toEqual({
-    ...warns('file-exists', 'node-2', 'what', 'why', 'mv a b', 'seen'),
+    ...warns('file-exists', 'node-2', { what: 'what', why: 'why', cure: 'mv a b', evidence: 'seen' }),
   })
   expect(chooseCure(found, new Set(['node-3']))).toEqual(
-    warns('file-exists', 'node-2', 'what', 'why', 'name another one', 'seen'),
+    warns('file-exists', 'node-2', { what: 'what', why: 'why', cure: 'name another one', evidence: 'seen' }),
   )
 })
 

@@ -25,20 +25,18 @@ export async function askSigner(
 
 export const signerFindings = (name: string, { place, isOpen }: SignerAnswer): Finding[] => [
   isOpen === false
-    ? blocks(
-        'tx-signer-unreachable',
-        name,
-        `it gets no connection to the consensus endpoint ${place} of da.tx_signer`,
-        'a leader submits its blocks there, and no node starts without that endpoint',
-        `bring ${place} back, or open the way from ${name} to it; keep every member running meanwhile`,
-        'a connection from that host',
-      )
-    : notes(
-        'tx-signer-unchecked',
-        name,
-        'the token and the funds of da.tx_signer are unknown',
-        'only its consensus endpoint could tell them, so evha judges by the blocks that reach DA',
-        'watch the balance of that account yourself',
-        isOpen ? `${place} takes a connection from that host` : 'da.tx_signer.grpc_address is no host:port',
-      ),
+    ? blocks('tx-signer-unreachable', name, {
+        what: `it gets no connection to the consensus endpoint ${place} of da.tx_signer`,
+        why: 'a leader submits its blocks there, and no node starts without that endpoint',
+        cure: `bring ${place} back, or open the way from ${name} to it; keep every member running meanwhile`,
+        evidence: 'a connection from that host',
+      })
+    : notes('tx-signer-unchecked', name, {
+        what: 'the token and the funds of da.tx_signer are unknown',
+        why: 'only its consensus endpoint could tell them, so evha judges by the blocks that reach DA',
+        cure: 'watch the balance of that account yourself',
+        evidence: isOpen
+          ? `${place} takes a connection from that host`
+          : 'da.tx_signer.grpc_address is no host:port',
+      }),
 ]

@@ -124,15 +124,14 @@ function stateOf({ produces }: Roster, isBlocked: boolean, cause: Finding | null
 /** Beside a finding that blocks it is a warning, so that the blockers are the things to do. */
 function notChecked({ host, missing, rules: left }: Unchecked, isBlocked: boolean): Finding {
   const level = !left.some(({ canBlock }) => canBlock) ? notes : isBlocked ? warns : blocks
-  return level(
-    'not-checked',
-    host,
-    `not checked: ${missing.unknown.replace(`${host}: `, '')}`,
-    'evha could not measure this, and does not assume that it is fine',
-    missing.cure ??
+  return level('not-checked', host, {
+    what: `not checked: ${missing.unknown.replace(`${host}: `, '')}`,
+    why: 'evha could not measure this, and does not assume that it is fine',
+    cure:
+      missing.cure ??
       `see what keeps ${host === everyNode ? 'the hosts' : host} from answering: uptime; df -h; journalctl -p err -n 20`,
-    `evha therefore could not check ${left.map(({ checks }) => checks).join('; ')}`,
-  )
+    evidence: `evha therefore could not check ${left.map(({ checks }) => checks).join('; ')}`,
+  })
 }
 
 export const absences: readonly Finding['id'][] = [

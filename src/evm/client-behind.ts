@@ -45,10 +45,10 @@ export function replayAt(
   return { blocks: Math.max(0, ...lacks), ...replayPace(context) }
 }
 
-/** Why a node whose client ends `lacks` blocks below N may not be one of the quorum; '' when it may. */
-export function tooFarBehind(context: Pick<WarmUpContext, 'facts' | 'seen'>, lacks: number): string {
+/** Why a node whose client ends `lacks` blocks below N may not be one of the quorum; null when it may. */
+export function tooFarBehind(context: Pick<WarmUpContext, 'facts' | 'seen'>, lacks: number): string | null {
   const ms = lacks * replayPace(context).slowMsPerBlock
   return ms <= replayMaxMs
-    ? ''
+    ? null
     : `its execution client is ${lacks} blocks behind, about ${Math.ceil(ms / 1_000)} s of replay`
 }

@@ -28,14 +28,12 @@ export async function stoppedFullNodes(
     if (one.isMember || !own || (top?.timeMs ?? 0) - (own.timeMs ?? 0) <= behindMaxMs) return []
     await context.sleep(arrivesMs)
     if ((await newest(one))?.number !== own.number) return []
-    return warns(
-      'full-node-stopped',
-      one.name,
-      `its execution client stays at block ${own.number}, and the chain is at ${top?.number}`,
-      'its users see old balances, and get no receipt',
-      `read the log of the node on ${one.name}: evha explain-log FILE`,
-      `its newest block, asked twice at ${one.ethUrl}`,
-    )
+    return warns('full-node-stopped', one.name, {
+      what: `its execution client stays at block ${own.number}, and the chain is at ${top?.number}`,
+      why: 'its users see old balances, and get no receipt',
+      cure: `read the log of the node on ${one.name}: evha explain-log FILE`,
+      evidence: `its newest block, asked twice at ${one.ethUrl}`,
+    })
   })
   return (await Promise.all(found)).flat()
 }
@@ -66,14 +64,12 @@ export async function stuckSenders(context: CommonContext, all: readonly MeshCli
     await context.sleep(arrivesMs)
     const gaps = (await gapsAt(context, one)).filter((gap) => first.includes(gap))
     if (gaps.length === 0) return []
-    return warns(
-      'senders-stuck',
-      one.name,
-      `transactions wait in its execution client behind a missing one: ${gaps.slice(0, sendersMax).join('; ')}`,
-      "a crash may have lost that transaction, and the sender's later ones wait for ever",
-      'let each sender send a transaction with that nonce again',
-      'txpool_inspect, asked twice',
-    )
+    return warns('senders-stuck', one.name, {
+      what: `transactions wait in its execution client behind a missing one: ${gaps.slice(0, sendersMax).join('; ')}`,
+      why: "a crash may have lost that transaction, and the sender's later ones wait for ever",
+      cure: 'let each sender send a transaction with that nonce again',
+      evidence: 'txpool_inspect, asked twice',
+    })
   })
   return (await Promise.all(found)).flat()
 }

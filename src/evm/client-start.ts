@@ -84,14 +84,12 @@ function poolFindings(starts: Starts): Finding[] {
   return names
     .slice(0, 1)
     .map((first) =>
-      warns(
-        'client-drops-gossip',
-        first,
-        `not every transaction passes between the execution clients (${names.join(', ')})`,
-        `of ${burst} that one sender gives to a follower's client, some may wait there until that member leads`,
-        withCommand(`start ev-reth ${[...changes].join(', and ')}`, starts),
-        'the command line of the client',
-      ),
+      warns('client-drops-gossip', first, {
+        what: `not every transaction passes between the execution clients (${names.join(', ')})`,
+        why: `of ${burst} that one sender gives to a follower's client, some may wait there until that member leads`,
+        cure: withCommand(`start ev-reth ${[...changes].join(', and ')}`, starts),
+        evidence: 'the command line of the client',
+      }),
     )
 }
 
@@ -113,65 +111,56 @@ export function startFindings(starts: Starts, keepsOut = warns): Finding[] {
     ...Object.keys(starts)
       .slice(0, 1)
       .map((first) =>
-        notes(
-          'client-crash-cost',
-          first,
-          'if the execution client beside the leader is killed, the chain makes no block for about 6 s',
-          'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
-          "let users send to evha's proxy or to full nodes, not to a member's client",
-          `the guard hands the lead over; if no member can take it, the node asks its client again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
-        ),
+        notes('client-crash-cost', first, {
+          what: 'if the execution client beside the leader is killed, the chain makes no block for about 6 s',
+          why: 'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
+          cure: "let users send to evha's proxy or to full nodes, not to a member's client",
+          evidence: `the guard hands the lead over; if no member can take it, the node asks its client again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
+        }),
       ),
     ...short
       .slice(0, 1)
       .map((first) =>
-        notes(
-          'client-loses-blocks',
-          first,
-          `an execution client that is killed loses its newest blocks (${short.join(', ')})`,
-          'its node ends, starts again and replays them to it; with the defaults of ev-reth 0.7.0 and later they are about 50',
-          withCommand(
+        notes('client-loses-blocks', first, {
+          what: `an execution client that is killed loses its newest blocks (${short.join(', ')})`,
+          why: 'its node ends, starts again and replays them to it; with the defaults of ev-reth 0.7.0 and later they are about 50',
+          cure: withCommand(
             `to keep those blocks, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
             starts,
           ),
-          'the command line of the client: it keeps its newest blocks in memory',
-        ),
+          evidence: 'the command line of the client: it keeps its newest blocks in memory',
+        }),
       ),
     ...stuck
       .slice(0, 1)
       .map((first) =>
-        keepsOut(
-          'client-cannot-go-back',
-          first,
-          `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
-          'that happens when a leader fails in the middle of a block; its node then halts at each start, and the cluster has one member less',
-          withCommand(`start ev-reth with ${backFlag}`, starts),
-          'the command line of the client lacks that flag',
-        ),
+        keepsOut('client-cannot-go-back', first, {
+          what: `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
+          why: 'that happens when a leader fails in the middle of a block; its node then halts at each start, and the cluster has one member less',
+          cure: withCommand(`start ev-reth with ${backFlag}`, starts),
+          evidence: 'the command line of the client lacks that flag',
+        }),
       ),
     ...Object.keys(starts)
       .filter((name) => starts[name]?.unwinds)
       .map((name) =>
-        keepsOut(
-          'client-unwinds',
-          name,
-          'a restart of its node can erase all blocks of its execution client',
-          'a node names block 0 as its head until it has executed a block, and this client goes back to it',
-          `start ev-reth without ${unwindFlag}: evha restart RUNBOOK --client-flag ${unwindFlag.slice(2)}=`,
-          'the command line of the client has that flag',
-        ),
+        keepsOut('client-unwinds', name, {
+          what: 'a restart of its node can erase all blocks of its execution client',
+          why: 'a node names block 0 as its head until it has executed a block, and this client goes back to it',
+          cure: `start ev-reth without ${unwindFlag}: evha restart RUNBOOK --client-flag ${unwindFlag.slice(2)}=`,
+          evidence: 'the command line of the client has that flag',
+        }),
       ),
     ...deaf
       .slice(0, 1)
       .map((first) =>
-        notes(
-          'client-misses-pool',
-          first,
-          `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
-          'if its node is the leader, those transactions and later ones of the same senders wait until another node leads',
-          withCommand(`start ev-reth with ${networkSwitches.hearsAtOnce}`, starts),
-          'the command line of the client lacks that flag: it ignores its peers until its next block',
-        ),
+        notes('client-misses-pool', first, {
+          what: `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
+          why: 'if its node is the leader, those transactions and later ones of the same senders wait until another node leads',
+          cure: withCommand(`start ev-reth with ${networkSwitches.hearsAtOnce}`, starts),
+          evidence:
+            'the command line of the client lacks that flag: it ignores its peers until its next block',
+        }),
       ),
   ]
 }

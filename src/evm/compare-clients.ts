@@ -123,68 +123,59 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
   const files = [...new Map([...differing('written'), ...unloaded].map((one) => [one.name, one])).values()]
   return [
     ...rules.map(({ name, says }) =>
-      blocks(
-        'client-rules-differ',
-        name,
-        `its execution client has other rules: ${says}`,
-        'from that fork on it computes other blocks; as the leader it stops the chain',
-        `give each client the right chain spec, and restart it. While all members vote: ${upgrade('evha restart RUNBOOK --client-spec FILE')}`,
-        'debug_chainConfig and eth_config of each client',
-      ),
+      blocks('client-rules-differ', name, {
+        what: `its execution client has other rules: ${says}`,
+        why: 'from that fork on it computes other blocks; as the leader it stops the chain',
+        cure: `give each client the right chain spec, and restart it. While all members vote: ${upgrade('evha restart RUNBOOK --client-spec FILE')}`,
+        evidence: 'debug_chainConfig and eth_config of each client',
+      }),
     ),
     ...files
       .filter((one) => !rules.some(({ name }) => name === one.name))
       .map(({ name, says }) =>
-        warns(
-          'client-spec-differs',
-          name,
-          `the file with its client's chain spec differs: ${says}`,
-          'the next restart of that client changes its rules',
-          upgrade('evha restart RUNBOOK --client-spec FILE'),
-          'the file that --chain names',
-        ),
+        warns('client-spec-differs', name, {
+          what: `the file with its client's chain spec differs: ${says}`,
+          why: 'the next restart of that client changes its rules',
+          cure: upgrade('evha restart RUNBOOK --client-spec FILE'),
+          evidence: 'the file that --chain names',
+        }),
       ),
     ...(['version', 'program', 'flags'] as const)
       .flatMap((part) =>
         (part === 'program' ? otherPrograms(all) : differing(part)).map((one) => ({ ...one, part })),
       )
       .map(({ name, says, part }) =>
-        warns(
-          'client-build-differs',
-          name,
-          `its execution client differs: ${says}`,
-          'it may compute other blocks',
-          upgrade(
+        warns('client-build-differs', name, {
+          what: `its execution client differs: ${says}`,
+          why: 'it may compute other blocks',
+          cure: upgrade(
             part === 'flags'
               ? 'evha restart RUNBOOK --client-flag FLAG=VALUE'
               : 'evha restart RUNBOOK --client-binary FILE; for containers give --client-image NAME',
           ),
-          part === 'program' ? ofPrograms : 'web3_clientVersion, and the command line of each client',
-        ),
+          evidence:
+            part === 'program' ? ofPrograms : 'web3_clientVersion, and the command line of each client',
+        }),
       ),
     ...all
       .filter(({ endsNode }) => endsNode)
       .map(({ name, version }) =>
-        warns(
-          'binary-old',
-          name,
-          'its node is too old for its execution client',
-          whyNodeEnds,
-          `${upgradeCure}, then: evha restart RUNBOOK --binary FILE; for containers give --image NAME`,
-          `web3_clientVersion is ${version?.['version']}`,
-        ),
+        warns('binary-old', name, {
+          what: 'its node is too old for its execution client',
+          why: whyNodeEnds,
+          cure: `${upgradeCure}, then: evha restart RUNBOOK --binary FILE; for containers give --image NAME`,
+          evidence: `web3_clientVersion is ${version?.['version']}`,
+        }),
       ),
     ...all
       .filter((one) => one.loaded === null)
       .map(({ name }) =>
-        notes(
-          'client-rules-unknown',
-          name,
-          'its execution client does not name the chain spec that it has loaded',
-          "evha compares only its file and its Ethereum forks, and not Evolve's own fork heights in the process",
-          'start it with its IPC socket, which is the default',
-          'debug_chainConfig gave no answer',
-        ),
+        notes('client-rules-unknown', name, {
+          what: 'its execution client does not name the chain spec that it has loaded',
+          why: "evha compares only its file and its Ethereum forks, and not Evolve's own fork heights in the process",
+          cure: 'start it with its IPC socket, which is the default',
+          evidence: 'debug_chainConfig gave no answer',
+        }),
       ),
   ]
 }

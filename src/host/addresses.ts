@@ -53,13 +53,11 @@ export async function addressFindings(context: CommonContext, host: Host): Promi
   if (exitCode !== 0 || own.length === 0)
     return unmeasuredFindings(name, [{ what: 'its addresses', why: whyIn(stderr) || '`ip` printed none' }])
   return [
-    blocks(
-      'address-not-on-host',
-      name,
-      `its address ${address} is on none of its interfaces`,
-      'the node listens on that address, so it cannot start',
-      `set \`address\` of ${name} in the runbook to one that the other nodes reach without NAT; the host has ${addressesInWords(own)}`,
-      'ip -o addr show',
-    ),
+    blocks('address-not-on-host', name, {
+      what: `its address ${address} is on none of its interfaces`,
+      why: 'the node listens on that address, so it cannot start',
+      cure: `set \`address\` of ${name} in the runbook to one that the other nodes reach without NAT; the host has ${addressesInWords(own)}`,
+      evidence: 'ip -o addr show',
+    }),
   ]
 }

@@ -19,12 +19,10 @@ export function measurements() {
 
 export const unmeasuredFindings = (name: string, all: readonly Unmeasured[] = []): Finding[] =>
   all.map(({ what, why }) =>
-    blocks(
-      'not-checked',
-      name,
-      `evha could not measure ${what}: ${why}`,
-      'without this measurement evha cannot tell whether the host is ready',
-      'fix what the message names; then type the command again',
-      why,
-    ),
+    blocks('not-checked', name, {
+      what: `evha could not measure ${what}: ${why}`,
+      why: 'without this measurement evha cannot tell whether the host is ready',
+      cure: 'fix what the message names; then type the command again',
+      evidence: why,
+    }),
   )

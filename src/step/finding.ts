@@ -39,18 +39,12 @@ export interface RawFinding extends Finding {
   readonly idleCure?: string
 }
 
-type FindingMaker = (
-  id: FindingId,
-  host: string,
-  what: string,
-  why: string,
-  cure: string,
-  evidence: string,
-) => Finding
-
 const make =
-  (level: Finding['level']): FindingMaker =>
-  (id, host, what, why, cure, evidence) => ({ id, level, host, what, evidence, why, cure })
+  (level: Finding['level']) =>
+  (id: FindingId, host: string, words: Pick<Finding, 'what' | 'why' | 'cure' | 'evidence'>): Finding => {
+    const { what, evidence, why, cure } = words
+    return { id, level, host, what, evidence, why, cure }
+  }
 
 export const blocks = make('blocks')
 export const warns = make('warns')
@@ -83,7 +77,12 @@ export async function tried<T>(
     const what = thrown.message.replace(`${spec.name}: `, '')
     const why = 'evha does not touch a host that it cannot check'
     findings.push(
-      blocks('not-checked', spec.name, what, why, cureIn(thrown.hint), 'the answer when evha inspected it'),
+      blocks('not-checked', spec.name, {
+        what,
+        why,
+        cure: cureIn(thrown.hint),
+        evidence: 'the answer when evha inspected it',
+      }),
     )
     return null
   }

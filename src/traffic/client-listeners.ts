@@ -107,38 +107,32 @@ export function walletFindings(host: string, process: ClientProcess, proxies: nu
   const [limit, needed] = [limitOf(process), placesFor(proxies)]
   if (limit < needed)
     found.push(
-      blocks(
-        'client-call-limit',
-        host,
-        `its execution client takes ${limit} calls at once, and the proxies and its node need ${needed}`,
-        'busy wallets could fill the client, and its node would then stop taking blocks',
-        `evha restart RUNBOOK --client-flag rpc.max-connections=${Math.max(needed, usualLimit)}`,
-        `${limitFlags[0]} ${limit}`,
-      ),
+      blocks('client-call-limit', host, {
+        what: `its execution client takes ${limit} calls at once, and the proxies and its node need ${needed}`,
+        why: 'busy wallets could fill the client, and its node would then stop taking blocks',
+        cure: `evha restart RUNBOOK --client-flag rpc.max-connections=${Math.max(needed, usualLimit)}`,
+        evidence: `${limitFlags[0]} ${limit}`,
+      }),
     )
   if (hasAdminSocket(process))
     found.push(
-      warns(
-        'client-api-exposed',
-        host,
-        'the WebSocket of its execution client takes admin calls, so evha installs no forwarder for it',
-        'the proxy cannot filter a WebSocket; a forwarder from before offers those calls to anybody',
-        'evha restart RUNBOOK --client-flag ws.api=eth,net,web3',
-        `--ws.api ${process.flags.get('--ws.api')}`,
-      ),
+      warns('client-api-exposed', host, {
+        what: 'the WebSocket of its execution client takes admin calls, so evha installs no forwarder for it',
+        why: 'the proxy cannot filter a WebSocket; a forwarder from before offers those calls to anybody',
+        cure: 'evha restart RUNBOOK --client-flag ws.api=eth,net,web3',
+        evidence: `--ws.api ${process.flags.get('--ws.api')}`,
+      }),
     )
   return found
 }
 
 const socketsRefused = (name: string): Finding =>
-  notes(
-    'traffic-port-closed',
-    name,
-    'its execution client offers WebSockets, and the proxies refuse them',
-    "in a WebSocket `finalized` and `safe` are the client's own, and name blocks that are not on DA",
-    'if wallets need them in spite of that, write traffic.webSockets: true into the runbook, then: evha check RUNBOOK --fix',
-    'its process has --ws, and the runbook has no traffic.webSockets',
-  )
+  notes('traffic-port-closed', name, {
+    what: 'its execution client offers WebSockets, and the proxies refuse them',
+    why: "in a WebSocket `finalized` and `safe` are the client's own, and name blocks that are not on DA",
+    cure: 'if wallets need them in spite of that, write traffic.webSockets: true into the runbook, then: evha check RUNBOOK --fix',
+    evidence: 'its process has --ws, and the runbook has no traffic.webSockets',
+  })
 
 /** `forwarder` is where the proxies send this host's WebSockets; undefined while that is not installed. */
 export async function clientFindings(
@@ -157,7 +151,10 @@ export async function clientFindings(
   if (!process.flags.has('--ws')) {
     const what = 'WebSockets at the proxy do not work through it, because its execution client offers none'
     const cure = 'if wallets need them: evha restart RUNBOOK --client-flag ws'
-    return [...found, notes('traffic-port-closed', name, what, why, cure, 'its process has no --ws')]
+    return [
+      ...found,
+      notes('traffic-port-closed', name, { what, why, cure, evidence: 'its process has no --ws' }),
+    ]
   }
   if (socket === null || forwarder === undefined) return found
   const ask = { method: 'GET', path: '/', timeoutMs: linkTimeoutMs, signal: context.signal } as const
@@ -165,5 +162,8 @@ export async function clientFindings(
   if (kind === 'answer') return found
   const what = `its forwarder for WebSockets gets no answer from the execution client on ${hostPort(socket.host, socket.port)}`
   const cure = `read why on ${name}: journalctl -u 'evha-forward-*'. To restart the clients: evha restart RUNBOOK --client-flag ws`
-  return [...found, warns('traffic-port-closed', name, what, why, cure, `a request through it: ${kind}`)]
+  return [
+    ...found,
+    warns('traffic-port-closed', name, { what, why, cure, evidence: `a request through it: ${kind}` }),
+  ]
 }

@@ -54,36 +54,44 @@ export function haproxyFindings(
   if (path === '')
     return [
       {
-        ...blocks('haproxy-missing', host, 'HAProxy is not installed', why, getHaproxy, 'command -v haproxy'),
+        ...blocks('haproxy-missing', host, {
+          what: 'HAProxy is not installed',
+          why,
+          cure: getHaproxy,
+          evidence: 'command -v haproxy',
+        }),
         fix: { commands: [installHaproxy], undo: 'apt-get remove haproxy, or dnf remove haproxy' },
       },
     ]
   if (/^(1\.|2\.[0-3]\b)/.test(version))
-    return [blocks('haproxy-old', host, `its HAProxy is ${version}`, why, getHaproxy, 'haproxy -vv')]
+    return [
+      blocks('haproxy-old', host, {
+        what: `its HAProxy is ${version}`,
+        why,
+        cure: getHaproxy,
+        evidence: 'haproxy -vv',
+      }),
+    ]
   const found: Finding[] = []
   if (lacksLua)
     found.push(
-      (forWallets ? blocks : warns)(
-        'haproxy-without-lua',
-        host,
-        'its HAProxy is built without Lua',
-        forWallets
+      (forWallets ? blocks : warns)('haproxy-without-lua', host, {
+        what: 'its HAProxy is built without Lua',
+        why: forWallets
           ? 'the proxy of an EVM chain is a Lua program'
           : 'requests that wait during a reload of the proxy are refused after two minutes',
-        getHaproxy,
-        'haproxy -vv',
-      ),
+        cure: getHaproxy,
+        evidence: 'haproxy -vv',
+      }),
     )
   if (isSelinuxOn)
     found.push(
-      warns(
-        'selinux-enforcing',
-        host,
-        'SELinux is enforcing',
-        "its usual policy keeps HAProxy from evha's files and from the nodes' ports",
-        'if `ausearch -m avc -ts recent` shows denials: semanage permissive -a haproxy_t',
-        'getenforce',
-      ),
+      warns('selinux-enforcing', host, {
+        what: 'SELinux is enforcing',
+        why: "its usual policy keeps HAProxy from evha's files and from the nodes' ports",
+        cure: 'if `ausearch -m avc -ts recent` shows denials: semanage permissive -a haproxy_t',
+        evidence: 'getenforce',
+      }),
     )
   return found
 }

@@ -128,14 +128,12 @@ export async function portFindings(context: NodesContext): Promise<Finding[]> {
     const what = wrong.some(([port]) => !has.has(port))
       ? `evha does not limit ${ports} to members and proxies`
       : `a member or a proxy is not admitted to ${ports}`
-    const finding = warns(
-      'member-ports',
-      host.spec.name,
-      `${what}; the fix shuts out ${shutOut || 'nobody who is connected now'}`,
-      'Raft has no authentication: anybody who reaches its port can stop the chain',
-      'evha check RUNBOOK --fix',
-      `${listPath(host)} is missing or differs`,
-    )
+    const finding = warns('member-ports', host.spec.name, {
+      what: `${what}; the fix shuts out ${shutOut || 'nobody who is connected now'}`,
+      why: 'Raft has no authentication: anybody who reaches its port can stop the chain',
+      cure: 'evha check RUNBOOK --fix',
+      evidence: `${listPath(host)} is missing or differs`,
+    })
     return { ...finding, fix: { commands: [admit(host, admitted).argv], undo: `rm ${listPath(host)}` } }
   })
   return (await Promise.all(found)).flat()

@@ -55,14 +55,12 @@ async function selinuxFindings(context: NodesContext, scene: RouteScene, node: H
   const ask = reads('look for SELinux', script('PATH=$PATH:/usr/sbin\ngetenforce 2> /dev/null || :'))
   if ((await runOk(context, node, ask)).trim() !== 'Enforcing') return []
   return [
-    warns(
-      'selinux-enforcing',
-      node.spec.name,
-      'SELinux is enforcing, and this node needs a forwarder',
-      'its usual policy keeps the forwarder from its ports, so the proxies would not reach this node',
-      'setsebool -P systemd_socket_proxyd_bind_any=1 systemd_socket_proxyd_connect_any=1',
-      'getenforce',
-    ),
+    warns('selinux-enforcing', node.spec.name, {
+      what: 'SELinux is enforcing, and this node needs a forwarder',
+      why: 'its usual policy keeps the forwarder from its ports, so the proxies would not reach this node',
+      cure: 'setsebool -P systemd_socket_proxyd_bind_any=1 systemd_socket_proxyd_connect_any=1',
+      evidence: 'getenforce',
+    }),
   ]
 }
 
@@ -75,14 +73,12 @@ async function retiredFindings(context: NodesContext, host: Host): Promise<Findi
     [spec.address, spec.ssh.host].includes(proxy.spec.ssh.host),
   )
   if (isUsed || !(await fileExists(context, host, path))) return []
-  const finding = warns(
-    'proxy-retired',
-    spec.name,
-    'it has a proxy that the runbook does not use',
-    'evha does not hold its requests before a node stops, so those transactions may be lost',
-    'point your users at the other proxies, then: evha check RUNBOOK --fix',
-    `${path} exists`,
-  )
+  const finding = warns('proxy-retired', spec.name, {
+    what: 'it has a proxy that the runbook does not use',
+    why: 'evha does not hold its requests before a node stops, so those transactions may be lost',
+    cure: 'point your users at the other proxies, then: evha check RUNBOOK --fix',
+    evidence: `${path} exists`,
+  })
   const commands = [
     sh(
       'remove-proxy.sh',
@@ -128,14 +124,12 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
     ? "users' transactions do not reach the leader without it"
     : 'the run installs it before its gate; users must send to the proxy by the cutover'
   return {
-    ...(isDue ? blocks : notes)(
-      'route-not-installed',
-      host.spec.name,
+    ...(isDue ? blocks : notes)('route-not-installed', host.spec.name, {
       what,
       why,
-      'evha check RUNBOOK --fix',
-      `systemctl cat ${unit}`,
-    ),
+      cure: 'evha check RUNBOOK --fix',
+      evidence: `systemctl cat ${unit}`,
+    }),
     fix: {
       commands: [install.argv],
       ...(typeof install.stdin === 'string' ? { stdin: install.stdin } : {}),
@@ -151,22 +145,18 @@ export const noListener = (
   isSeen: false | null,
 ): Finding =>
   isSeen === null
-    ? (isDue ? warns : blocks)(
-        'not-checked',
-        everyNode,
-        'not checked: no node shows its ports',
-        'evha needs them to judge the proxies',
-        'evha check RUNBOOK',
-        'no node runs, or its sockets cannot be read',
-      )
-    : blocks(
-        'traffic-port-closed',
-        source.spec.name,
-        `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
-        'the proxies would send transactions there',
-        'write the port at which the application takes transactions into the runbook: traffic.port; for the wallets of an EVM chain write 8545',
-        'the listening sockets of its process',
-      )
+    ? (isDue ? warns : blocks)('not-checked', everyNode, {
+        what: 'not checked: no node shows its ports',
+        why: 'evha needs them to judge the proxies',
+        cure: 'evha check RUNBOOK',
+        evidence: 'no node runs, or its sockets cannot be read',
+      })
+    : blocks('traffic-port-closed', source.spec.name, {
+        what: `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
+        why: 'the proxies would send transactions there',
+        cure: 'write the port at which the application takes transactions into the runbook: traffic.port; for the wallets of an EVM chain write 8545',
+        evidence: 'the listening sockets of its process',
+      })
 
 /** After an election a proxy needs one poll to find the leader. */
 const findsMaxMs = 5_000
@@ -193,14 +183,12 @@ export async function flowFindings(
     .map(({ spec }) => targetOf(scene, spec)[scene.route.forWallets ? 'application' : 'rpc'])
     .map(({ host, port }) => hostPort(host, port))
   return [
-    blocks(
-      'proxy-without-leader',
-      proxy.spec.name,
-      `its proxy finds no ${scene.route.forWallets ? 'execution client at the head' : 'node that makes blocks'}`,
-      "users' requests wait there, and are refused after two minutes",
-      `if the chain makes blocks, open TCP from ${proxy.spec.name} to ${rpc.join(', ')} in the firewalls between them`,
-      `its health checks, for ${findsMaxMs / 1_000} s`,
-    ),
+    blocks('proxy-without-leader', proxy.spec.name, {
+      what: `its proxy finds no ${scene.route.forWallets ? 'execution client at the head' : 'node that makes blocks'}`,
+      why: "users' requests wait there, and are refused after two minutes",
+      cure: `if the chain makes blocks, open TCP from ${proxy.spec.name} to ${rpc.join(', ')} in the firewalls between them`,
+      evidence: `its health checks, for ${findsMaxMs / 1_000} s`,
+    }),
   ]
 }
 
@@ -224,14 +212,12 @@ export async function linkFindings(
     const ports = closed.map(({ port }) => port)
     const from = { name: proxy.spec.name, address: await addressSeenBy(context, node, proxy) }
     const rule = withRule(spec, ports, [from], await runsFirewalld(context, node))
-    return blocks(
-      'proxy-link-closed',
-      proxy.spec.name,
-      `it cannot reach ${spec.name} on ${closed.map(({ host, port }) => hostPort(host, port)).join(' and ')}`,
-      `while ${spec.name} leads, no transaction would reach it`,
-      `open TCP ${ports.join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them${rule}`,
-      'a connection from there got no answer',
-    )
+    return blocks('proxy-link-closed', proxy.spec.name, {
+      what: `it cannot reach ${spec.name} on ${closed.map(({ host, port }) => hostPort(host, port)).join(' and ')}`,
+      why: `while ${spec.name} leads, no transaction would reach it`,
+      cure: `open TCP ${ports.join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them${rule}`,
+      evidence: 'a connection from there got no answer',
+    })
   })
   return (await Promise.all(found)).flat()
 }

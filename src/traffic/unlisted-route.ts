@@ -58,14 +58,12 @@ export async function unlistedRoute(context: NodesContext, members: readonly Hos
       ? '. For a proxy that users no longer send to, write `retired: true`'
       : `. Only if no such proxy exists any more, on each member: ${removals.join('; ')}`
   return [
-    blocks(
-      'proxy-retired',
-      everyNode,
-      `the hosts have a route for users that the runbook lacks: ${lacking.map(({ name }) => `a proxy on ${name}`).join(', ') || 'forwarders for a proxy on another host'}`,
-      'evha would not hold its requests before a node stops, and a new member would get none of them',
-      `${write}${unsure}${gone}`,
-      `the units evha-proxy-${chain} and evha-forward-${chain}-* of the members, and ${notesDir(member.spec)}`,
-    ),
+    blocks('proxy-retired', everyNode, {
+      what: `the hosts have a route for users that the runbook lacks: ${lacking.map(({ name }) => `a proxy on ${name}`).join(', ') || 'forwarders for a proxy on another host'}`,
+      why: 'evha would not hold its requests before a node stops, and a new member would get none of them',
+      cure: `${write}${unsure}${gone}`,
+      evidence: `the units evha-proxy-${chain} and evha-forward-${chain}-* of the members, and ${notesDir(member.spec)}`,
+    }),
   ]
 }
 

@@ -22,13 +22,11 @@ export async function usersPortFindings(
   )
   if (typeof why !== 'string') return []
   return [
-    warns(
-      'proxy-port-closed',
-      proxy.spec.name,
-      `other hosts cannot reach its proxy on port ${to.port}`,
-      'users send to that port',
-      `open TCP ${to.port} for your users${withRule(proxy.spec, [to.port], null, await runsFirewalld(context, proxy))}`,
-      `a connection from ${from.spec.name} to ${hostPort(to.host, to.port)}: ${why}`,
-    ),
+    warns('proxy-port-closed', proxy.spec.name, {
+      what: `other hosts cannot reach its proxy on port ${to.port}`,
+      why: 'users send to that port',
+      cure: `open TCP ${to.port} for your users${withRule(proxy.spec, [to.port], null, await runsFirewalld(context, proxy))}`,
+      evidence: `a connection from ${from.spec.name} to ${hostPort(to.host, to.port)}: ${why}`,
+    }),
   ]
 }

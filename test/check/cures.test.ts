@@ -4,7 +4,7 @@ import { knownFaults } from '../../src/evnode/version.ts'
 import { type Finding, warns } from '../../src/step/finding.ts'
 
 const found = (cure: string, id: Finding['id'] = 'da-inclusion-stuck') =>
-  warns(id, 'node-2', '--a is 1', '', cure, '')
+  warns(id, 'node-2', { what: '--a is 1', why: '', cure, evidence: '' })
 const restart = (...options: string[]): Typed => ({
   verb: 'restart',
   nodes: ['node-2'],

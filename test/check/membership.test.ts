@@ -51,7 +51,12 @@ test('the newest complete snapshot names the members', () => {
   expect(membersInSnapshots('')).toEqual([])
 })
 
-const drift = blocks('route-not-installed', 'node-2', 'its proxy differs', '', 'evha check RUNBOOK --fix', '')
+const drift = blocks('route-not-installed', 'node-2', {
+  what: 'its proxy differs',
+  why: '',
+  cure: 'evha check RUNBOOK --fix',
+  evidence: '',
+})
 const withDrift = { route: { value: [{ ...drift, fix: { commands: [['true']], undo: '' } }] } }
 const [second, third, fourth] = [2, 3, 4].map((k) => `node-${k}@127.0.0.1${k}:27579`)
 

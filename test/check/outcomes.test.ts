@@ -140,7 +140,14 @@ const unserved = (...reached: string[]): Changes => ({
 })
 const closedLink = {
   route: {
-    value: [blocks('proxy-link-closed', 'proxy-1', 'it cannot reach node-3', '', 'open the port', '')],
+    value: [
+      blocks('proxy-link-closed', 'proxy-1', {
+        what: 'it cannot reach node-3',
+        why: '',
+        cure: 'open the port',
+        evidence: '',
+      }),
+    ],
   },
 }
 

@@ -14,8 +14,8 @@ const why = (lacks: number, msPerBlock: number | null = null, seen: readonly See
   )
 
 test('a client at N, or a few blocks away, may start', () => {
-  expect(why(0)).toBe('')
-  expect(why(2)).toBe('')
+  expect(why(0)).toBeNull()
+  expect(why(2)).toBeNull()
 })
 
 test('a client that would delay the chain for longer is left out, with its expected time', () => {
@@ -23,15 +23,15 @@ test('a client that would delay the chain for longer is left out, with its expec
 })
 
 test("the pace is that of this chain's own warm-up, if it was measured", () => {
-  expect(why(100, 10)).toBe('')
+  expect(why(100, 10)).toBeNull()
   expect(why(20, 500)).toBe('its execution client is 20 blocks behind, about 10 s of replay')
 })
 
 test('if this warm-up had nothing to catch up, the slowest pace of a rehearsal counts', () => {
   const rehearsal: SeenWindows = { from: 'rehearsal', times: [], replayMsPerBlock: [40, 100] }
   expect(why(70, null, [rehearsal])).toBe('its execution client is 70 blocks behind, about 7 s of replay')
-  expect(why(60, null, [rehearsal])).toBe('')
-  expect(why(70, 10, [rehearsal])).toBe('')
+  expect(why(60, null, [rehearsal])).toBeNull()
+  expect(why(70, 10, [rehearsal])).toBeNull()
 })
 
 test('after the chain has stopped, the prediction counts the blocks that the farthest of the starting clients lacks', () => {

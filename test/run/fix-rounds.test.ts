@@ -4,7 +4,7 @@ import type { CheckReport, Cure } from '../../src/run/api.ts'
 import { blocks, type Finding } from '../../src/step/finding.ts'
 
 const fixable = (id: Finding['id']): Finding => ({
-  ...blocks(id, 'edge', id, '', '', ''),
+  ...blocks(id, 'edge', { what: id, why: '', cure: '', evidence: '' }),
   fix: { commands: [], undo: '' },
 })
 

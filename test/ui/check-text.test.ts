@@ -98,7 +98,12 @@ test('a running cluster is reported as one: whether every node votes, and how ma
 
 test('a finding of several hosts stands once, and no word of its cure is broken', () => {
   const findings = ['a', 'b', 'c'].map((host) =>
-    warns('no-ntp', host, 'no NTP', 'drift', 'some words '.repeat(9).trim(), 'seen'),
+    warns('no-ntp', host, {
+      what: 'no NTP',
+      why: 'drift',
+      cure: 'some words '.repeat(9).trim(),
+      evidence: 'seen',
+    }),
   )
   const text = checkText(
     { version: 1, chain: 'c', ok: true, isCluster: false, facts: [], findings },

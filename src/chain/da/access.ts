@@ -70,14 +70,12 @@ export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
     ...(answers.endsSubscriptions === true ? [unfollowed(answers)] : []),
     ...(answers.endsSubscriptions === null
       ? [
-          notes(
-            'not-checked',
-            spec.name,
-            'not checked: whether its DA node keeps a subscription',
-            'followers read DA through a subscription',
-            'evha check RUNBOOK',
-            'a WebSocket to its DA node got no answer',
-          ),
+          notes('not-checked', spec.name, {
+            what: 'not checked: whether its DA node keeps a subscription',
+            why: 'followers read DA through a subscription',
+            cure: 'evha check RUNBOOK',
+            evidence: 'a WebSocket to its DA node got no answer',
+          }),
         ]
       : []),
     ...frozenFindings(answers),
@@ -91,14 +89,12 @@ export const submitBlockerIn = (findings: readonly Finding[]): Finding | undefin
   findings.find(({ level, id }) => level === 'blocks' && id !== 'da-ends-subscriptions')
 
 const unfollowed = ({ spec, route }: DaAnswers): Finding =>
-  blocks(
-    'da-ends-subscriptions',
-    spec.name,
-    `DA on ${daHostPort(route)} ends every subscription, as the local DA does before v1.0.0`,
-    'a follower then reads nothing from DA, so its blocks never become final',
-    `run the local DA of ${knownVersion} in its place, with its new image in Compose; it starts without the old blobs, so do that before you migrate`,
-    'blob.Subscribe, called from that host',
-  )
+  blocks('da-ends-subscriptions', spec.name, {
+    what: `DA on ${daHostPort(route)} ends every subscription, as the local DA does before v1.0.0`,
+    why: 'a follower then reads nothing from DA, so its blocks never become final',
+    cure: `run the local DA of ${knownVersion} in its place, with its new image in Compose; it starts without the old blobs, so do that before you migrate`,
+    evidence: 'blob.Subscribe, called from that host',
+  })
 
 type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
 
@@ -107,14 +103,12 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
   const place = daHostPort(route)
   const { host, port } = daTarget(route.daAddress)
   const found = (what: string, cure: string) =>
-    blocks(
-      'da-unreachable',
-      spec.name,
+    blocks('da-unreachable', spec.name, {
       what,
-      cannotSubmit,
+      why: cannotSubmit,
       cure,
-      `header.LocalHead, called from that host: ${wordsOf(head)}`,
-    )
+      evidence: `header.LocalHead, called from that host: ${wordsOf(head)}`,
+    })
   if (answers.takesLogin === false)
     return found(
       `DA on ${place} refuses the user name in its address`,
@@ -163,31 +157,25 @@ function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, c
   const place = daHostPort(route)
   const seen = `blob.Submit without blobs, called from that host: ${wordsOf(submit)}`
   if (isDenied(submit))
-    return blocks(
-      'da-token-reads-only',
-      spec.name,
-      `its token may not write to DA on ${place}`,
-      cannotSubmit,
-      `write a token with the permission \`write\` into a file on ${spec.name}, and ${change(spec)}`,
-      seen,
-    )
+    return blocks('da-token-reads-only', spec.name, {
+      what: `its token may not write to DA on ${place}`,
+      why: cannotSubmit,
+      cure: `write a token with the permission \`write\` into a file on ${spec.name}, and ${change(spec)}`,
+      evidence: seen,
+    })
   if (isReadOnly(submit))
-    return blocks(
-      'da-read-only',
-      spec.name,
-      `DA on ${place} is read-only`,
-      cannotSubmit,
-      'start that DA node with --core.ip of a consensus node',
-      seen,
-    )
-  return warns(
-    'da-submit-unclear',
-    spec.name,
-    `DA on ${place} gave an unexpected answer to an empty test submission`,
-    'only a real submission will show whether it works',
-    'read the log of that DA node',
-    seen,
-  )
+    return blocks('da-read-only', spec.name, {
+      what: `DA on ${place} is read-only`,
+      why: cannotSubmit,
+      cure: 'start that DA node with --core.ip of a consensus node',
+      evidence: seen,
+    })
+  return warns('da-submit-unclear', spec.name, {
+    what: `DA on ${place} gave an unexpected answer to an empty test submission`,
+    why: 'only a real submission will show whether it works',
+    cure: 'read the log of that DA node',
+    evidence: seen,
+  })
 }
 
 /** The answer time of the slowest DA node. */
@@ -212,27 +200,23 @@ function singlePoints(all: readonly DaAnswers[]): Finding[] {
     const users = all.filter((one) => one.spec.name !== spec.name && isOnHost(daPlaceOf(one), spec))
     const [user] = users
     if (user === undefined) return []
-    return warns(
-      'da-on-member',
-      spec.name,
-      `its host also has the DA node of ${users.map((one) => one.spec.name).join(', ')}: a single point of failure`,
-      'when this host fails, the cluster survives but those members cannot submit',
+    return warns('da-on-member', spec.name, {
+      what: `its host also has the DA node of ${users.map((one) => one.spec.name).join(', ')}: a single point of failure`,
+      why: 'when this host fails, the cluster survives but those members cannot submit',
       cure,
-      `their da.address is ${daHostPort(user.route)}`,
-    )
+      evidence: `their da.address is ${daHostPort(user.route)}`,
+    })
   })
   const [first] = all
   if (hosted.length > 0 || first === undefined || all.length < 2 || new Set(all.map(nodeOf)).size > 1)
     return hosted
   return [
-    notes(
-      'da-shared',
-      everyNode,
-      `all members share the DA node on ${daHostPort(first.route)}: a single point of failure`,
+    notes('da-shared', everyNode, {
+      what: `all members share the DA node on ${daHostPort(first.route)}: a single point of failure`,
       why,
       cure,
-      'da.address of each member',
-    ),
+      evidence: 'da.address of each member',
+    }),
   ]
 }
 
@@ -249,14 +233,12 @@ function copiedAccounts(all: readonly DaAnswers[]): Finding[] {
           before.route.daSigningAddresses.some((account) => own.includes(account)),
       )
     if (other === undefined || spec.da?.signingAddresses !== undefined) return []
-    return warns(
-      'da-signer-copied',
-      spec.name,
-      `it has the signing addresses of ${other.spec.name}, but a different DA node`,
-      'a DA node submits only with the accounts in its own keyring',
-      `write the accounts of its own DA node into the runbook: da.signingAddresses of ${spec.name}`,
-      `da.signing_addresses is ${own.join(', ')}`,
-    )
+    return warns('da-signer-copied', spec.name, {
+      what: `it has the signing addresses of ${other.spec.name}, but a different DA node`,
+      why: 'a DA node submits only with the accounts in its own keyring',
+      cure: `write the accounts of its own DA node into the runbook: da.signingAddresses of ${spec.name}`,
+      evidence: `da.signing_addresses is ${own.join(', ')}`,
+    })
   })
 }
 
@@ -266,14 +248,12 @@ function slowness(all: readonly DaAnswers[]): Finding[] {
   const ms = slowestMs(slow)
   const { toLead } = daTrips(slow.every(({ route }) => isPolled(route.daAddress)))
   return [
-    warns(
-      'da-slow',
-      slow.length === all.length ? everyNode : slow.map(({ spec }) => spec.name).join(', '),
-      `DA is slow: it answers after ${duration(ms)}`,
-      `a node needs ${duration(toLead * ms)} longer from its start to its first block`,
-      'a DA node near each host shortens every downtime',
-      'the faster of two header.LocalHead calls from that host',
-    ),
+    warns('da-slow', slow.length === all.length ? everyNode : slow.map(({ spec }) => spec.name).join(', '), {
+      what: `DA is slow: it answers after ${duration(ms)}`,
+      why: `a node needs ${duration(toLead * ms)} longer from its start to its first block`,
+      cure: 'a DA node near each host shortens every downtime',
+      evidence: 'the faster of two header.LocalHead calls from that host',
+    }),
   ]
 }
 

@@ -26,24 +26,20 @@ export function forcedFindings(name: string, chain: Chain, { da }: Pick<LoadedRu
   const by = da.waiveForcedInclusion
   return by === undefined
     ? [
-        blocks(
-          'forced-inclusion',
-          name,
-          'the chain has forced inclusion, which is not safe in a cluster',
+        blocks('forced-inclusion', name, {
+          what: 'the chain has forced inclusion, which is not safe in a cluster',
           why,
-          'keep the single sequencer; or accept this, and write your name into the runbook: da.waiveForcedInclusion',
-          seen,
-        ),
+          cure: 'keep the single sequencer; or accept this, and write your name into the runbook: da.waiveForcedInclusion',
+          evidence: seen,
+        }),
       ]
     : [
-        warns(
-          'forced-inclusion-waived',
-          name,
-          `the chain has forced inclusion; ${by} has accepted the risk`,
+        warns('forced-inclusion-waived', name, {
+          what: `the chain has forced inclusion; ${by} has accepted the risk`,
           why,
-          "today's ev-node has no fix: see docs/dev/known-problems.md",
-          seen,
-        ),
+          cure: "today's ev-node has no fix: see docs/dev/known-problems.md",
+          evidence: seen,
+        }),
       ]
 }
 

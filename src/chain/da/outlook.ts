@@ -31,17 +31,20 @@ export function tokenFindings({ spec, route, token, atMs }: DaAnswers, change: s
   const why = 'DA does not check an open connection again, so the node fails at its next start or election'
   if (leftMs <= 0)
     return [
-      blocks('da-token-expired', spec.name, `${own} expired ${daysInWords(-leftMs)} ago`, why, cure, seen),
+      blocks('da-token-expired', spec.name, {
+        what: `${own} expired ${daysInWords(-leftMs)} ago`,
+        why,
+        cure,
+        evidence: seen,
+      }),
     ]
   return [
-    (leftMs < hourMs ? blocks : warns)(
-      'da-token-expires',
-      spec.name,
-      `${own} expires in ${daysInWords(leftMs)}`,
+    (leftMs < hourMs ? blocks : warns)('da-token-expires', spec.name, {
+      what: `${own} expires in ${daysInWords(leftMs)}`,
       why,
       cure,
-      seen,
-    ),
+      evidence: seen,
+    }),
   ]
 }
 
@@ -52,22 +55,18 @@ export function certificateFindings({ spec, route, atMs, certificateEndsMs: ends
   const seen = `a handshake from that host: it is valid until ${time(new Date(endsMs).toISOString())}`
   return [
     endsMs <= atMs
-      ? blocks(
-          'da-unreachable',
-          spec.name,
-          `${own} expired ${daysInWords(atMs - endsMs)} ago`,
-          cannotSubmit,
+      ? blocks('da-unreachable', spec.name, {
+          what: `${own} expired ${daysInWords(atMs - endsMs)} ago`,
+          why: cannotSubmit,
           cure,
-          seen,
-        )
-      : warns(
-          'da-certificate-expires',
-          spec.name,
-          `${own} expires in ${daysInWords(endsMs - atMs)}`,
-          'after that no block reaches DA',
+          evidence: seen,
+        })
+      : warns('da-certificate-expires', spec.name, {
+          what: `${own} expires in ${daysInWords(endsMs - atMs)}`,
+          why: 'after that no block reaches DA',
           cure,
-          seen,
-        ),
+          evidence: seen,
+        }),
   ]
 }
 
@@ -99,26 +98,22 @@ export function fundFindings(answers: DaAnswers): Finding[] {
   const empty = balances.filter(({ utia }) => utia < feeMin)
   if (empty.length > 0)
     return empty.map(({ account, utia }) =>
-      blocks(
-        'da-no-funds',
-        spec.name,
-        `${named(account)} has no funds for a submission`,
-        cannotSubmit,
-        send(account),
-        `state.Balance, called from that host: ${utia} utia; the smallest blob costs ${feeMin}`,
-      ),
+      blocks('da-no-funds', spec.name, {
+        what: `${named(account)} has no funds for a submission`,
+        why: cannotSubmit,
+        cure: send(account),
+        evidence: `state.Balance, called from that host: ${utia} utia; the smallest blob costs ${feeMin}`,
+      }),
     )
   const [lastMs, [poorest]] = [fundsLastMaxMs(answers), balances.toSorted((a, b) => a.utia - b.utia)]
   if (lastMs === null || pays === null || poorest === undefined || lastMs > warnsMs) return []
   return [
-    (lastMs < hourMs ? blocks : warns)(
-      'da-funds-low',
-      spec.name,
-      `${named(poorest.account)} has funds for ${spendsADay === undefined ? 'at most' : 'about'} ${daysInWords(lastMs)}`,
-      'after that no block reaches DA while this node leads',
-      send(poorest.account),
-      `state.Balance, called from that host: ${poorest.utia} utia; a day costs ${Math.round(costADay(pays, spendsADay))}${spendsADay === undefined ? ' for the headers alone, at the lowest gas price' : ''}`,
-    ),
+    (lastMs < hourMs ? blocks : warns)('da-funds-low', spec.name, {
+      what: `${named(poorest.account)} has funds for ${spendsADay === undefined ? 'at most' : 'about'} ${daysInWords(lastMs)}`,
+      why: 'after that no block reaches DA while this node leads',
+      cure: send(poorest.account),
+      evidence: `state.Balance, called from that host: ${poorest.utia} utia; a day costs ${Math.round(costADay(pays, spendsADay))}${spendsADay === undefined ? ' for the headers alone, at the lowest gas price' : ''}`,
+    }),
   ]
 }
 
@@ -131,16 +126,15 @@ export function frozenFindings({ spec, route, tip, funds, atMs }: DaAnswers): Fi
   const refusal = funds.map(({ balance }) => balance).find(hasNoConsensus)
   if (ageMs < frozenMs && refusal === undefined) return []
   return [
-    blocks(
-      'da-frozen',
-      spec.name,
-      `DA on ${daHostPort(route)} ${refusal === undefined ? `has had no new block for ${daysInWords(ageMs)}` : 'does not reach its consensus node'}`,
-      cannotSubmit,
-      'check that the consensus node at its --core.ip runs and is synced, then restart that DA node',
-      refusal === undefined || refusal.kind === 'ok'
-        ? 'header.time of header.LocalHead, called from that host'
-        : `state.Balance, called from that host: ${wordsOf(refusal)}`,
-    ),
+    blocks('da-frozen', spec.name, {
+      what: `DA on ${daHostPort(route)} ${refusal === undefined ? `has had no new block for ${daysInWords(ageMs)}` : 'does not reach its consensus node'}`,
+      why: cannotSubmit,
+      cure: 'check that the consensus node at its --core.ip runs and is synced, then restart that DA node',
+      evidence:
+        refusal === undefined || refusal.kind === 'ok'
+          ? 'header.time of header.LocalHead, called from that host'
+          : `state.Balance, called from that host: ${wordsOf(refusal)}`,
+    }),
   ]
 }
 
@@ -150,14 +144,12 @@ export function keyFindings({ spec, route, ownAccount }: DaAnswers): Finding[] {
   const others = route.daSigningAddresses.filter((account) => account !== ownAccount.value)
   if (others.length === 0) return []
   return [
-    (others.length === route.daSigningAddresses.length ? warns : notes)(
-      'da-signer-unknown',
-      spec.name,
-      `DA on ${daHostPort(route)} may have no key for the signing address ${others.join(', ')}`,
-      'a DA node submits only with the accounts in its own keyring',
-      `look for it in \`cel-key list\` on that DA node; if it is missing, write ${ownAccount.value} into the runbook: da.signingAddresses of ${spec.name}`,
-      `state.AccountAddress, called from that host: ${ownAccount.value}`,
-    ),
+    (others.length === route.daSigningAddresses.length ? warns : notes)('da-signer-unknown', spec.name, {
+      what: `DA on ${daHostPort(route)} may have no key for the signing address ${others.join(', ')}`,
+      why: 'a DA node submits only with the accounts in its own keyring',
+      cure: `look for it in \`cel-key list\` on that DA node; if it is missing, write ${ownAccount.value} into the runbook: da.signingAddresses of ${spec.name}`,
+      evidence: `state.AccountAddress, called from that host: ${ownAccount.value}`,
+    }),
   ]
 }
 
@@ -178,13 +170,11 @@ export function networkFindings(all: readonly DaAnswers[], first?: string): Find
   return told
     .filter(({ network }) => network !== usual?.network)
     .map(({ name, route, network }) =>
-      blocks(
-        'da-other-network',
-        name,
-        `its DA node on ${daHostPort(route)} is on the network ${network}, and that of ${usual?.name} on ${usual?.network}`,
-        'as leader it would send the blocks to a network that no full node reads',
-        `start that DA node with --p2p.network for ${usual?.network}, or name another one in the runbook under \`da\` of ${name}`,
-        'header.chain_id of header.LocalHead, called from each host',
-      ),
+      blocks('da-other-network', name, {
+        what: `its DA node on ${daHostPort(route)} is on the network ${network}, and that of ${usual?.name} on ${usual?.network}`,
+        why: 'as leader it would send the blocks to a network that no full node reads',
+        cure: `start that DA node with --p2p.network for ${usual?.network}, or name another one in the runbook under \`da\` of ${name}`,
+        evidence: 'header.chain_id of header.LocalHead, called from each host',
+      }),
     )
 }

@@ -84,16 +84,15 @@ async function waitingHeight(
 export function oversizedFinding({ item, error, nodes, height }: Oversized, host = everyNode): Finding {
   const sizes = sizesIn(error)
   const block = `${item === 'header' ? 'the header of ' : ''}${height === null ? 'a block' : `block ${height}`}`
-  return blocks(
-    'block-too-large',
-    host,
-    `no blob can hold ${block}: ${sizes === null ? 'DA refuses its size' : `it needs ${sizes.bytes} bytes, and the node's limit is ${sizes.limit}`}`,
-    "each node that tries to submit it exits, and no later block becomes final. A restart, a repair, a recovery and other timeouts do not help, because the block stays in the chain. The node's own rollback would fork it",
-    sizes === null
-      ? "raise DA's limit for a blob; on the local DA that is -max-blob-size. The nodes then continue by themselves"
-      : `make sure that DA takes a blob of that size, and ${largerBuild(sizes.bytes)}. Put that build in place of the binary or image on each node's host yourself, and restart each node there with systemctl. Full nodes need it too`,
-    `${nodes.join(', ')} logged: ${error}${height === null ? '; its height is unknown until one of them answers' : ''}`,
-  )
+  return blocks('block-too-large', host, {
+    what: `no blob can hold ${block}: ${sizes === null ? 'DA refuses its size' : `it needs ${sizes.bytes} bytes, and the node's limit is ${sizes.limit}`}`,
+    why: "each node that tries to submit it exits, and no later block becomes final. A restart, a repair, a recovery and other timeouts do not help, because the block stays in the chain. The node's own rollback would fork it",
+    cure:
+      sizes === null
+        ? "raise DA's limit for a blob; on the local DA that is -max-blob-size. The nodes then continue by themselves"
+        : `make sure that DA takes a blob of that size, and ${largerBuild(sizes.bytes)}. Put that build in place of the binary or image on each node's host yourself, and restart each node there with systemctl. Full nodes need it too`,
+    evidence: `${nodes.join(', ')} logged: ${error}${height === null ? '; its height is unknown until one of them answers' : ''}`,
+  })
 }
 
 /** Throws while such a block waits, because no file of a member is the cause. */

@@ -150,14 +150,12 @@ export async function followingOf(
 }
 
 export const subscribes = (name: string, because: string, cure: string, seen: string): Finding =>
-  warns(
-    'da-subscribed',
-    name,
-    `it does not poll DA, because ${because}`,
-    'a follower that subscribes to DA loses blocks that arrive in two parts; finality then stalls on it until its guard restarts it',
+  warns('da-subscribed', name, {
+    what: `it does not poll DA, because ${because}`,
+    why: 'a follower that subscribes to DA loses blocks that arrive in two parts; finality then stalls on it until its guard restarts it',
     cure,
-    seen,
-  )
+    evidence: seen,
+  })
 
 export const buildCannotPoll = (name: string, cure = upgradeCure): Finding =>
   subscribes(
@@ -197,15 +195,13 @@ export function limitFindings(
   if (limit.webSocket && !isPolled(daAddress))
     return [subscribes(name, `${takes}; it submits over a WebSocket`, `${raise}. Then check again`, seen)]
   return [
-    warns(
-      'da-request-limit',
-      name,
-      limit.webSocket
+    warns('da-request-limit', name, {
+      what: limit.webSocket
         ? `it submits by POST instead of a WebSocket, and ${takes}`
         : `${takes}, and no WebSocket gets around that`,
-      `the node submits up to ${sizeInWords(requestBytesMax)} at once; one submission that does not pass stops finality`,
-      limit.webSocket ? restart : raise,
-      seen,
-    ),
+      why: `the node submits up to ${sizeInWords(requestBytesMax)} at once; one submission that does not pass stops finality`,
+      cure: limit.webSocket ? restart : raise,
+      evidence: seen,
+    }),
   ]
 }

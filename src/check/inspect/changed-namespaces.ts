@@ -37,14 +37,12 @@ export async function changedNamespaces(
   return found.flatMap(([key, value]) => {
     const was = earlierValue(old, key, value)
     if (was === undefined) return []
-    return warns(
-      'namespace-changed',
-      spec.name,
-      `the migration has changed ${key}${was === null ? '' : ` from ${JSON.stringify(was)}`} to ${JSON.stringify(value)}`,
-      'the cluster uses another DA namespace than the single sequencer did, so nodes with the old one find no new blocks on DA',
-      `write ${key}: ${JSON.stringify(value)}, with the quotes, into the evnode.yaml of each full node that has passed the migration's height${was === null ? '' : `, and then into ${path}`}`,
-      was === null ? 'no other cause of that value is known' : `${path} has the old value`,
-    )
+    return warns('namespace-changed', spec.name, {
+      what: `the migration has changed ${key}${was === null ? '' : ` from ${JSON.stringify(was)}`} to ${JSON.stringify(value)}`,
+      why: 'the cluster uses another DA namespace than the single sequencer did, so nodes with the old one find no new blocks on DA',
+      cure: `write ${key}: ${JSON.stringify(value)}, with the quotes, into the evnode.yaml of each full node that has passed the migration's height${was === null ? '' : `, and then into ${path}`}`,
+      evidence: was === null ? 'no other cause of that value is known' : `${path} has the old value`,
+    })
   })
 }
 

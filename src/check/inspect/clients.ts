@@ -49,16 +49,15 @@ export async function clientFindings(
   const wrong = Object.entries(stands)
     .filter(([, { why }]) => why !== '')
     .map(([name, { why, height }]) =>
-      blocks(
-        'client-not-following',
-        name,
-        why,
-        height === null
-          ? 'if this node became the leader, the chain would make no block'
-          : `if this node became the leader, the chain would be down for about ${duration((head - height) * replayMsPerBlock)}`,
-        `evha repair RUNBOOK ${name}`,
-        `the answer of its JSON-RPC; the chain is at block ${head}`,
-      ),
+      blocks('client-not-following', name, {
+        what: why,
+        why:
+          height === null
+            ? 'if this node became the leader, the chain would make no block'
+            : `if this node became the leader, the chain would be down for about ${duration((head - height) * replayMsPerBlock)}`,
+        cure: `evha repair RUNBOOK ${name}`,
+        evidence: `the answer of its JSON-RPC; the chain is at block ${head}`,
+      }),
     )
   const starts = await onEach(
     at.map(({ host }) => host),
@@ -107,14 +106,12 @@ function silentClients(
         const unit =
           host.spec.execution?.unit ??
           (await orNull(context, () => findClientPlace(context, host, like ?? host, client)))?.unit
-        return blocks(
-          'client-silent',
-          name,
-          `its execution client ${silent}`,
-          'its node cannot start without it',
-          `on ${name}: ${unit === undefined ? 'start its execution client' : `systemctl start ${unit}`}`,
-          'the answer of its JSON-RPC',
-        )
+        return blocks('client-silent', name, {
+          what: `its execution client ${silent}`,
+          why: 'its node cannot start without it',
+          cure: `on ${name}: ${unit === undefined ? 'start its execution client' : `systemctl start ${unit}`}`,
+          evidence: 'the answer of its JSON-RPC',
+        })
       }),
   )
 }

@@ -190,14 +190,12 @@ done`,
   return paths
     .filter((_, i) => unitMode(texts[i] ?? '') === 0o600)
     .map((path) => ({
-      ...warns(
-        'unit-secret-readable',
-        spec.name,
-        `${path} holds a secret, and everybody on the host can read it`,
-        'a DA token lets its holder spend the funds of the account',
-        `chmod 600 ${path}`,
-        'its mode is 644',
-      ),
+      ...warns('unit-secret-readable', spec.name, {
+        what: `${path} holds a secret, and everybody on the host can read it`,
+        why: 'a DA token lets its holder spend the funds of the account',
+        cure: `chmod 600 ${path}`,
+        evidence: 'its mode is 644',
+      }),
       fix: { commands: [['chmod', '600', path]], undo: `chmod 644 ${path}` },
     }))
 }

@@ -59,14 +59,12 @@ function newer({ name, paths }: NodeSpec, noted: readonly string[]): Finding[] {
   const release = newerRelease(noted)
   if (release === null) return []
   return [
-    warns(
-      'evha-outdated',
-      name,
-      outdatedInWords(release),
-      'this evha takes the newer guards, proxies and launchers for wrong ones. It changes no host, and its watcher repairs nothing',
-      `install evha ${release} or later on this machine`,
-      `${releaseFile(paths)} says ${release}`,
-    ),
+    warns('evha-outdated', name, {
+      what: outdatedInWords(release),
+      why: 'this evha takes the newer guards, proxies and launchers for wrong ones. It changes no host, and its watcher repairs nothing',
+      cure: `install evha ${release} or later on this machine`,
+      evidence: `${releaseFile(paths)} says ${release}`,
+    }),
   ]
 }
 
@@ -76,14 +74,12 @@ function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
   if (all.length === 0) return []
   const fileOf = ({ kind, unit }: Listed) =>
     exemptionFile(spec, kind === 'forwarder' || kind === 'proxy' ? unit : spec.unit)
-  const finding = warns(
-    'updates-restart',
-    spec.name,
-    `after a package update needrestart may restart ${namesOf(all)}`,
-    'hosts update at about the same time, so the cluster can lose its majority, and users their transactions',
-    'evha check RUNBOOK --fix',
-    `no file of evha in ${exemptionsDir(spec)} names them`,
-  )
+  const finding = warns('updates-restart', spec.name, {
+    what: `after a package update needrestart may restart ${namesOf(all)}`,
+    why: 'hosts update at about the same time, so the cluster can lose its majority, and users their transactions',
+    cure: 'evha check RUNBOOK --fix',
+    evidence: `no file of evha in ${exemptionsDir(spec)} names them`,
+  })
   const exempt = script(
     '. needrestart.sh\nwhile [ "$#" -gt 0 ]; do exempt "$1" "$2"; shift 2; done',
     ...all.flatMap((one) => [fileOf(one), one.unit]),
@@ -93,14 +89,12 @@ function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
 
 function restartsDue({ name }: NodeSpec, all: readonly Listed[]): Finding[] {
   const due = (some: readonly Listed[], cure: string) =>
-    warns(
-      'restart-due',
-      name,
-      `an update has replaced files in use by ${namesOf(some)}`,
-      'a process keeps the old code, with its security holes, until it restarts',
+    warns('restart-due', name, {
+      what: `an update has replaced files in use by ${namesOf(some)}`,
+      why: 'a process keeps the old code, with its security holes, until it restarts',
       cure,
-      `deleted, and still mapped: ${[...new Set(some.map(({ path }) => path))].join(', ')}`,
-    )
+      evidence: `deleted, and still mapped: ${[...new Set(some.map(({ path }) => path))].join(', ')}`,
+    })
   const [proxies, others] = [
     all.filter(({ kind }) => kind === 'proxy'),
     all.filter(({ kind }) => kind !== 'proxy'),

@@ -28,16 +28,15 @@ export async function answeringPeer(context: NodesContext): Promise<Finding[]> {
   const all = [...own, ...others]
   if (all.length === 0) return hiddenFullNodes(context)
   return [
-    notes(
-      'no-full-node',
-      context.source.spec.name,
-      `${all.length} P2P ${all.length === 1 ? 'peer runs' : 'peers run'} beside it, and the runbook names no full node`,
-      'with a full node among its peers the first leader makes its block a second earlier',
-      own.length === 0
-        ? `if this is a full node of yours that keeps running, write into the runbook: p2p: { fullNodes: ["${all[0]}"] }`
-        : `\`evha check RUNBOOK --fix\` writes those on private addresses into the runbook: p2p: { fullNodes: ${JSON.stringify(own)} }`,
-      `GetPeerInfo of its RPC: ${someOf(all)}`,
-    ),
+    notes('no-full-node', context.source.spec.name, {
+      what: `${all.length} P2P ${all.length === 1 ? 'peer runs' : 'peers run'} beside it, and the runbook names no full node`,
+      why: 'with a full node among its peers the first leader makes its block a second earlier',
+      cure:
+        own.length === 0
+          ? `if this is a full node of yours that keeps running, write into the runbook: p2p: { fullNodes: ["${all[0]}"] }`
+          : `\`evha check RUNBOOK --fix\` writes those on private addresses into the runbook: p2p: { fullNodes: ${JSON.stringify(own)} }`,
+      evidence: `GetPeerInfo of its RPC: ${someOf(all)}`,
+    }),
   ]
 }
 
@@ -45,13 +44,11 @@ async function hiddenFullNodes(context: NodesContext): Promise<Finding[]> {
   const { source, runbook } = context
   const hidden = await dockerOnly((command) => runOk(context, source, command), runbook.p2p.fullNodes)
   return hidden.map((peer) =>
-    warns(
-      'full-node-in-docker',
-      source.spec.name,
-      `the full node ${peer} can be reached only inside this host's Docker network`,
-      'the other members wait for it in vain when they are elected',
-      `publish that P2P port, and write it with ${source.spec.address} into p2p.fullNodes; or take the line out`,
-      'ip route get',
-    ),
+    warns('full-node-in-docker', source.spec.name, {
+      what: `the full node ${peer} can be reached only inside this host's Docker network`,
+      why: 'the other members wait for it in vain when they are elected',
+      cure: `publish that P2P port, and write it with ${source.spec.address} into p2p.fullNodes; or take the line out`,
+      evidence: 'ip route get',
+    }),
   )
 }

@@ -46,14 +46,12 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
   const { name, home } = spec
   if (isUp(unit))
     return [
-      blocks(
-        'unit-running',
-        name,
-        `${spec.unit} is already running`,
-        'evha installs a node only where none runs',
-        'name another unit and another home for this node in the runbook: node.unit, node.home',
-        `systemctl show: ActiveState=${unit.active}, MainPID=${unit.mainPid}`,
-      ),
+      blocks('unit-running', name, {
+        what: `${spec.unit} is already running`,
+        why: 'evha installs a node only where none runs',
+        cure: 'name another unit and another home for this node in the runbook: node.unit, node.home',
+        evidence: `systemctl show: ActiveState=${unit.active}, MainPID=${unit.mainPid}`,
+      }),
     ]
   const files = homeFiles(home)
   const there = [
@@ -68,28 +66,24 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
     found.push(
       whereIdle(
         `check that nobody needs it, then: mv ${home} ${home}.before`,
-        blocks(
-          'home-has-chain',
-          name,
-          `${home} already holds a chain`,
-          'evha makes no second chain in one home, and leaves the first one untouched',
-          'name another home for this node in the runbook: node.home',
-          `there is ${there.join(', ')}`,
-        ),
+        blocks('home-has-chain', name, {
+          what: `${home} already holds a chain`,
+          why: 'evha makes no second chain in one home, and leaves the first one untouched',
+          cure: 'name another home for this node in the runbook: node.home',
+          evidence: `there is ${there.join(', ')}`,
+        }),
       ),
     )
   if (isKept)
     found.push(
       whereIdle(
         `if that node is gone for good: mv ${spec.paths.evha} ${spec.paths.evha}.before; otherwise name other directories for this node in the runbook: paths.evha, paths.run`,
-        blocks(
-          'permits-of-other-node',
-          name,
-          `${spec.paths.evha} already holds evha's start permits for another node`,
-          'each node on a host needs its own directory for evha',
-          'name other directories for this node in the runbook: paths.evha, paths.run',
-          `test -e ${permitDirs(spec).durable} holds`,
-        ),
+        blocks('permits-of-other-node', name, {
+          what: `${spec.paths.evha} already holds evha's start permits for another node`,
+          why: 'each node on a host needs its own directory for evha',
+          cure: 'name other directories for this node in the runbook: paths.evha, paths.run',
+          evidence: `test -e ${permitDirs(spec).durable} holds`,
+        }),
       ),
     )
   return found

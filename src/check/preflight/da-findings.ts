@@ -47,25 +47,21 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
   const found: Finding[] = []
   if (submitted?.rises === false)
     found.push(
-      warns(
-        'da-not-submitted',
-        name,
-        `no block after ${submitted.height} reaches DA${falseHeightsInWords(progress.map((one) => ({ name, ...one })))}`,
-        'the migration cannot be finished before a block of the cluster is on DA',
-        `read what DA answers: journalctl -u ${unit} | grep 'DA.*submission failed'`,
-        seen,
-      ),
+      warns('da-not-submitted', name, {
+        what: `no block after ${submitted.height} reaches DA${falseHeightsInWords(progress.map((one) => ({ name, ...one })))}`,
+        why: 'the migration cannot be finished before a block of the cluster is on DA',
+        cure: `read what DA answers: journalctl -u ${unit} | grep 'DA.*submission failed'`,
+        evidence: seen,
+      }),
     )
   if (stuck?.rises === false)
     found.push(
-      warns(
-        'da-inclusion-stuck',
-        name,
-        `finality is stuck: its DA-included height stays at ${stuck.height}`,
-        'a single sequencer that has crashed has forgotten where its last blocks are on DA, and makes no further block final',
-        `evha restart RUNBOOK; it finds up to ${markedBlocksMax} blocks on DA, and tells the store. If DA has pruned them, give the sequencer an archival DA node first`,
-        seen,
-      ),
+      warns('da-inclusion-stuck', name, {
+        what: `finality is stuck: its DA-included height stays at ${stuck.height}`,
+        why: 'a single sequencer that has crashed has forgotten where its last blocks are on DA, and makes no further block final',
+        cure: `evha restart RUNBOOK; it finds up to ${markedBlocksMax} blocks on DA, and tells the store. If DA has pruned them, give the sequencer an archival DA node first`,
+        evidence: seen,
+      }),
     )
   return found
 }

@@ -16,26 +16,22 @@ export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[
   const { data } = homeFiles(home)
   if (isLeftBehind(data, survey))
     return [
-      notes(
-        'earlier-copy',
-        name,
-        `an earlier migration left its copy of the data in ${data}`,
-        'evha uses it again: it copies only the files that differ, and compares all files before the cluster starts',
-        'nothing',
-        `evha installed this member, and nothing in ${data} has changed since the rollback`,
-      ),
+      notes('earlier-copy', name, {
+        what: `an earlier migration left its copy of the data in ${data}`,
+        why: 'evha uses it again: it copies only the files that differ, and compares all files before the cluster starts',
+        cure: 'nothing',
+        evidence: `evha installed this member, and nothing in ${data} has changed since the rollback`,
+      }),
     ]
   return [
     whereIdle(
       `check that nobody needs it, then: mv ${data} ${data}.before`,
-      blocks(
-        'data-exists',
-        name,
-        `there is already data below ${data}`,
-        'evha overwrites only data that it copied itself',
-        'name another home for this node in the runbook: node.home',
-        `find -L ${data} -type f names a file`,
-      ),
+      blocks('data-exists', name, {
+        what: `there is already data below ${data}`,
+        why: 'evha overwrites only data that it copied itself',
+        cure: 'name another home for this node in the runbook: node.home',
+        evidence: `find -L ${data} -type f names a file`,
+      }),
     ),
   ]
 }
@@ -57,13 +53,11 @@ export function dataRoom(
   if (!(survey.freeBytes < needed)) return []
   const copy = sizeInWords(source.dataBytes)
   return [
-    blocks(
-      'copy-no-room',
-      name,
-      `${sizeInWords(survey.freeBytes)} are free below ${home}, but ${sizeInWords(needed)} are needed`,
-      `the copy of the data takes ${copy}${isEvm ? `, the store of the full node that syncs the execution client ${copy}` : ''}, new blocks up to ${sizeInWords(growth)}`,
-      'make room',
-      `df ${home} there, du ${homeFiles(runbook.source.home).data} on ${runbook.source.name}`,
-    ),
+    blocks('copy-no-room', name, {
+      what: `${sizeInWords(survey.freeBytes)} are free below ${home}, but ${sizeInWords(needed)} are needed`,
+      why: `the copy of the data takes ${copy}${isEvm ? `, the store of the full node that syncs the execution client ${copy}` : ''}, new blocks up to ${sizeInWords(growth)}`,
+      cure: 'make room',
+      evidence: `df ${home} there, du ${homeFiles(runbook.source.home).data} on ${runbook.source.name}`,
+    }),
   ]
 }

@@ -30,35 +30,29 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
   const { name, runs, raftPort } = host.spec
   if (runs === 'compose' && !holdsContainer(live))
     return [
-      blocks(
-        'container-without-image',
-        name,
-        'the runbook wants a container there, but the sequencer does not run in one',
-        'so there is no image for it',
-        'take `runs: compose` out of the runbook',
-        `runs of ${name} in ${context.runbook.path}`,
-      ),
+      blocks('container-without-image', name, {
+        what: 'the runbook wants a container there, but the sequencer does not run in one',
+        why: 'so there is no image for it',
+        cure: 'take `runs: compose` out of the runbook',
+        evidence: `runs of ${name} in ${context.runbook.path}`,
+      }),
     ]
   if (!isContained(host.spec, live)) return []
   const printed = await runOk(context, host, findDocker())
   const value = labelledLines(printed)
-  const declared = blocks(
-    'raft-port-published',
-    name,
-    `a container or a service of Compose publishes Raft's port ${raftPort}`,
-    'it and the member cannot run at the same time',
-    'give the node another raftPort in the runbook',
-    'docker ps --all; docker compose config',
-  )
+  const declared = blocks('raft-port-published', name, {
+    what: `a container or a service of Compose publishes Raft's port ${raftPort}`,
+    why: 'it and the member cannot run at the same time',
+    cure: 'give the node another raftPort in the runbook',
+    evidence: 'docker ps --all; docker compose config',
+  })
   const found = (what: string, cure: string) =>
-    blocks(
-      'docker-unusable',
-      name,
+    blocks('docker-unusable', name, {
       what,
-      'the sequencer runs in a container, so the members do too',
+      why: 'the sequencer runs in a container, so the members do too',
       cure,
-      'docker info',
-    )
+      evidence: 'docker info',
+    })
   const problem = problems[value('docker')]
   return [
     ...(problem === undefined ? [] : [found(...problem)]),

@@ -25,14 +25,12 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
   const unclear = files
     .filter(isUnclear)
     .map(({ path }) =>
-      blocks(
-        'environment-pattern',
-        source.spec.name,
-        `the unit has EnvironmentFile=${path}, a pattern`,
-        'evha must know which files the members need',
-        'name each file on a separate line',
-        `systemctl cat ${source.spec.unit}`,
-      ),
+      blocks('environment-pattern', source.spec.name, {
+        what: `the unit has EnvironmentFile=${path}, a pattern`,
+        why: 'evha must know which files the members need',
+        cure: 'name each file on a separate line',
+        evidence: `systemctl cat ${source.spec.unit}`,
+      }),
     )
   const plain = files.filter((file) => !isUnclear(file))
   const writable = (await Promise.all(nodes.map((host) => writableEnvironment(context, host, unit)))).flat()
@@ -54,14 +52,12 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
 }
 
 const missing = ({ spec }: Host, path: string) =>
-  blocks(
-    'environment-missing',
-    spec.name,
-    `${path} is not there`,
-    `the unit reads its environment from it; without it ${spec.unit} and the members cannot start`,
-    `restore the file, or take its line out of ${spec.unit} if the node does not need it`,
-    `sha256sum ${path} finds no file`,
-  )
+  blocks('environment-missing', spec.name, {
+    what: `${path} is not there`,
+    why: `the unit reads its environment from it; without it ${spec.unit} and the members cannot start`,
+    cure: `restore the file, or take its line out of ${spec.unit} if the node does not need it`,
+    evidence: `sha256sum ${path} finds no file`,
+  })
 
 /** A peer without the file gets it; a peer may need its own version. */
 function different(
@@ -73,14 +69,12 @@ function different(
 ): Finding[] {
   if (there === undefined || here === there) return []
   return [
-    warns(
-      'environment-differs',
-      peer.spec.name,
-      `${path} differs from the one on ${source.spec.name}`,
-      'the members would run with different settings',
-      `compare the two; if they must be the same, copy ${path} from ${source.spec.name}, with its owner and mode`,
-      `sha256 ${there.slice(0, 12)}… there, ${here === undefined ? 'none' : `${here.slice(0, 12)}…`} on ${source.spec.name}`,
-    ),
+    warns('environment-differs', peer.spec.name, {
+      what: `${path} differs from the one on ${source.spec.name}`,
+      why: 'the members would run with different settings',
+      cure: `compare the two; if they must be the same, copy ${path} from ${source.spec.name}, with its owner and mode`,
+      evidence: `sha256 ${there.slice(0, 12)}… there, ${here === undefined ? 'none' : `${here.slice(0, 12)}…`} on ${source.spec.name}`,
+    }),
   ]
 }
 

@@ -22,48 +22,40 @@ export function groundFindings(spec: NodeSpec, survey: Survey): Finding[] {
   ]
   for (const tool of survey.missingTools)
     found.push(
-      blocks(
-        'tool-missing',
-        spec.name,
-        `${tool} is missing`,
-        'evha needs it on every host',
-        `install the package that has ${tool}`,
-        `command -v ${tool} finds nothing`,
-      ),
+      blocks('tool-missing', spec.name, {
+        what: `${tool} is missing`,
+        why: 'evha needs it on every host',
+        cure: `install the package that has ${tool}`,
+        evidence: `command -v ${tool} finds nothing`,
+      }),
     )
   for (const tool of survey.limitedTools)
     found.push(
-      blocks(
-        'tool-lacks-options',
-        spec.name,
-        `${tool} lacks options that evha needs`,
-        'evha lists, copies or compares files with it',
-        `install ${packages[tool] ?? 'GNU coreutils'}`,
-        `${tool} refuses an option of its GNU version`,
-      ),
+      blocks('tool-lacks-options', spec.name, {
+        what: `${tool} lacks options that evha needs`,
+        why: 'evha lists, copies or compares files with it',
+        cure: `install ${packages[tool] ?? 'GNU coreutils'}`,
+        evidence: `${tool} refuses an option of its GNU version`,
+      }),
     )
   if (!survey.missingTools.includes('tar') && !survey.gnuTar)
     found.push(
-      blocks(
-        'tar-not-gnu',
-        spec.name,
-        'tar is not GNU tar',
-        'only GNU tar skips holes in files',
-        'install GNU tar as tar',
-        'tar --version does not say GNU tar',
-      ),
+      blocks('tar-not-gnu', spec.name, {
+        what: 'tar is not GNU tar',
+        why: 'only GNU tar skips holes in files',
+        cure: 'install GNU tar as tar',
+        evidence: 'tar --version does not say GNU tar',
+      }),
     )
   const { systemdVersion = oldestSystemd } = survey
   if (systemdVersion < oldestSystemd)
     found.push(
-      blocks(
-        'systemd-old',
-        spec.name,
-        `its systemd is version ${systemdVersion}`,
-        `evha needs ${oldestSystemd} or newer`,
-        'upgrade its system, or use another host',
-        `systemctl --version says ${systemdVersion}`,
-      ),
+      blocks('systemd-old', spec.name, {
+        what: `its systemd is version ${systemdVersion}`,
+        why: `evha needs ${oldestSystemd} or newer`,
+        cure: 'upgrade its system, or use another host',
+        evidence: `systemctl --version says ${systemdVersion}`,
+      }),
     )
   return found
 }

@@ -92,14 +92,12 @@ function closedPortsFinding(
     .filter((one) => one.to === to && String(one.ports) === String(ports))
     .map((one) => one.from)
   const at = ports.map((port) => hostPort(to.address, port)).join(' and ')
-  return blocks(
-    'link-closed',
-    from.name,
-    `it cannot reach ${to.name} on ${at} (${why})`,
-    'members talk Raft and P2P to each other in both directions',
-    `open TCP ${ports.join(' and ')} from ${barred.map(({ address }) => address).join(', ')} to ${to.address} in the firewalls between them${withRule(to, ports, barred, isFirewalld)}`,
-    `a connection from there to ${at}: ${why}`,
-  )
+  return blocks('link-closed', from.name, {
+    what: `it cannot reach ${to.name} on ${at} (${why})`,
+    why: 'members talk Raft and P2P to each other in both directions',
+    cure: `open TCP ${ports.join(' and ')} from ${barred.map(({ address }) => address).join(', ')} to ${to.address} in the firewalls between them${withRule(to, ports, barred, isFirewalld)}`,
+    evidence: `a connection from there to ${at}: ${why}`,
+  })
 }
 
 /** A member that cannot connect to the Raft port of another. */
@@ -150,14 +148,12 @@ export function closedLinkFindings(links: readonly ClosedLink[], members: readon
     closed: readonly ClosedLink[],
   ) => {
     const [from, to] = [specsOf(closed.map((one) => one.from)), specsOf(closed.map((one) => one.to))]
-    return blocks(
-      'raft-port-closed',
-      host,
-      what(from, to),
-      'the member still follows the chain by P2P, but after the next election its vote does not count',
-      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them${to.map((one) => withRule(one, [one.raftPort], from, hasFirewalld(one))).join('')}`,
-      `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
-    )
+    return blocks('raft-port-closed', host, {
+      what: what(from, to),
+      why: 'the member still follows the chain by P2P, but after the next election its vote does not count',
+      cure: `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them${to.map((one) => withRule(one, [one.raftPort], from, hasFirewalld(one))).join('')}`,
+      evidence: `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
+    })
   }
   const outOf = (name: string) => known.filter(({ from }) => from === name)
   const walledIn = members.filter(
@@ -208,14 +204,12 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
           return unmeasuredFindings(source.spec.name, [why]).map(
             (one): Finding => ({ ...one, level: 'warns' }),
           )
-        return warns(
-          'sshd-unreachable',
-          source.spec.name,
-          `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
-          'the data for it passes through this workstation, at its bandwidth, instead of from host to host',
-          `open TCP ${port} from ${source.spec.address} to ${address}; or write \`copy.via: relay\` into the runbook`,
-          `a connection from there to ${hostPort(address, port)}: ${why}`,
-        )
+        return warns('sshd-unreachable', source.spec.name, {
+          what: `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
+          why: 'the data for it passes through this workstation, at its bandwidth, instead of from host to host',
+          cure: `open TCP ${port} from ${source.spec.address} to ${address}; or write \`copy.via: relay\` into the runbook`,
+          evidence: `a connection from there to ${hostPort(address, port)}: ${why}`,
+        })
       }),
   )
   return found.flat()

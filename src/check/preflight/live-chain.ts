@@ -63,50 +63,42 @@ export function chainFindings(
   const found: Finding[] = []
   if (facts.chainId !== chain)
     found.push(
-      blocks(
-        'other-chain',
-        spec.name,
-        `the live chain is ${facts.chainId}, but the runbook says ${chain}`,
-        'evha works only on the chain in the runbook',
-        `write chain: ${facts.chainId} into the runbook, if you mean that chain`,
-        seen,
-      ),
+      blocks('other-chain', spec.name, {
+        what: `the live chain is ${facts.chainId}, but the runbook says ${chain}`,
+        why: 'evha works only on the chain in the runbook',
+        cure: `write chain: ${facts.chainId} into the runbook, if you mean that chain`,
+        evidence: seen,
+      }),
     )
   if (genesisChainId !== facts.chainId)
     found.push(
-      blocks(
-        'genesis-of-other-chain',
-        spec.name,
-        `its genesis.json belongs to ${genesisChainId}`,
-        'the running chain has another genesis',
-        'correct its home in the runbook: node.home',
-        seen,
-      ),
+      blocks('genesis-of-other-chain', spec.name, {
+        what: `its genesis.json belongs to ${genesisChainId}`,
+        why: 'the running chain has another genesis',
+        cure: 'correct its home in the runbook: node.home',
+        evidence: seen,
+      }),
     )
   if (key === null) return found
   const path = signerPath(spec)
   const cure = `restore the key of the running node at ${path}: without it the node does not start again`
   if (key.signerSha256 === '')
     found.push(
-      blocks(
-        'key-missing',
-        spec.name,
-        `${path} is not there`,
-        'the node reads its key there',
+      blocks('key-missing', spec.name, {
+        what: `${path} is not there`,
+        why: 'the node reads its key there',
         cure,
-        `there is no file ${path}`,
-      ),
+        evidence: `there is no file ${path}`,
+      }),
     )
   else if (!isProposer(key.signerPublic, facts.proposerAddress))
     found.push(
-      blocks(
-        'key-not-proposer',
-        spec.name,
-        `the key in ${path} is not the one that signs the chain`,
-        'the running node has its key in memory; with this key it would not start again, and no member could lead',
+      blocks('key-not-proposer', spec.name, {
+        what: `the key in ${path} is not the one that signs the chain`,
+        why: 'the running node has its key in memory; with this key it would not start again, and no member could lead',
         cure,
-        `the address of its public key is not the proposer ${facts.proposerAddress}`,
-      ),
+        evidence: `the address of its public key is not the proposer ${facts.proposerAddress}`,
+      }),
     )
   return found
 }

@@ -32,24 +32,20 @@ export async function liveFindings(
     ...(limit === 'infinity'
       ? []
       : [
-          warns(
-            'unit-time-limit',
-            spec.name,
-            `its unit has RuntimeMaxSec=${limit}, which the members do not get`,
-            'the members start together, so this limit would stop them all at once',
-            'if the nodes need regular restarts, let a timer run: evha restart RUNBOOK',
-            `systemctl cat ${spec.unit}`,
-          ),
+          warns('unit-time-limit', spec.name, {
+            what: `its unit has RuntimeMaxSec=${limit}, which the members do not get`,
+            why: 'the members start together, so this limit would stop them all at once',
+            cure: 'if the nodes need regular restarts, let a timer run: evha restart RUNBOOK',
+            evidence: `systemctl cat ${spec.unit}`,
+          }),
         ]),
     ...unitProblems(files.unit, environment.names).map((one) =>
-      blocks(
-        'unit-unsupported',
-        spec.name,
-        config === null ? `${spec.unit}: ${one.problem}` : one.problem,
-        one.why,
-        one.cure,
-        `systemctl cat ${spec.unit}`,
-      ),
+      blocks('unit-unsupported', spec.name, {
+        what: config === null ? `${spec.unit}: ${one.problem}` : one.problem,
+        why: one.why,
+        cure: one.cure,
+        evidence: `systemctl cat ${spec.unit}`,
+      }),
     ),
   ]
   if (config === null) return { findings, facts: null }

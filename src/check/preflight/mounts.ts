@@ -36,14 +36,12 @@ export const unmountedFindings = (
   hasStore = false,
 ): Finding[] =>
   all.map(({ at, file }) =>
-    blocks(
-      'volume-unmounted',
-      name,
-      `the volume at ${at} is not mounted`,
-      "the node's files belong on it, and new ones would be written to the disk under the mount point",
-      `${hasStore ? `a mount hides what lies at ${at} now: if the node needs that, take the volume out of ${file}; otherwise ` : ''}attach the volume, then on ${name}: ${file.endsWith('mount') ? 'systemctl start' : 'mount'} ${at}`,
-      `${file} names ${at}, and /proc/self/mounts does not`,
-    ),
+    blocks('volume-unmounted', name, {
+      what: `the volume at ${at} is not mounted`,
+      why: "the node's files belong on it, and new ones would be written to the disk under the mount point",
+      cure: `${hasStore ? `a mount hides what lies at ${at} now: if the node needs that, take the volume out of ${file}; otherwise ` : ''}attach the volume, then on ${name}: ${file.endsWith('mount') ? 'systemctl start' : 'mount'} ${at}`,
+      evidence: `${file} names ${at}, and /proc/self/mounts does not`,
+    }),
   )
 
 export async function mountFindings(context: CommonContext, host: Host): Promise<Finding[]> {

@@ -45,16 +45,14 @@ export function needFindings(
     const { kind, name, written } = need
     const group = ['groupadd', '--system', name] as const
     return {
-      ...blocks(
-        'unit-need-missing',
-        spec.name,
-        `${words[kind].what} ${name} is missing, but the unit of ${source.name} has ${written}`,
-        isSource
+      ...blocks('unit-need-missing', spec.name, {
+        what: `${words[kind].what} ${name} is missing, but the unit of ${source.name} has ${written}`,
+        why: isSource
           ? "the sequencer's unit could not start again, not even after an abort or a rollback"
           : "the members get the sequencer's unit, and would not start while the chain is down",
-        cureOf(need, source, user, isSource),
-        `${words[kind].seen} ${name} finds nothing`,
-      ),
+        cure: cureOf(need, source, user, isSource),
+        evidence: `${words[kind].seen} ${name} finds nothing`,
+      }),
       ...(kind === 'group' ? { fix: { commands: [group], undo: `groupdel ${name}` } } : {}),
     }
   })
@@ -122,14 +120,12 @@ export function commandFindings(source: NodeSpec, unit: Unit): Finding[] {
     )
   const found = (commands: readonly string[], when: string) =>
     commands.map((command) =>
-      warns(
-        'unit-command',
-        source.name,
-        `its unit has ${command}`,
-        `the members get the same unit, and each runs this command ${when}`,
-        `make sure that it does no harm on another host while ${source.name} produces, such as taking over an address; else give it a separate unit`,
-        `systemctl cat ${source.unit}`,
-      ),
+      warns('unit-command', source.name, {
+        what: `its unit has ${command}`,
+        why: `the members get the same unit, and each runs this command ${when}`,
+        cure: `make sure that it does no harm on another host while ${source.name} produces, such as taking over an address; else give it a separate unit`,
+        evidence: `systemctl cat ${source.unit}`,
+      }),
     )
   return [
     ...found(

@@ -60,15 +60,14 @@ export async function noBlockFindings(
     ? await causeOf(context, host, error)
     : { what: 'its log names no cause', cure: `read its log: journalctl -u ${unit}` }
   return [
-    blocks(
-      'sequencer-down',
-      name,
-      `the sequencer makes no block: ${cause.what}`,
-      'the chain is down',
-      cause.cure,
-      head === null
-        ? `its RPC does not answer; journalctl -u ${unit}`
-        : `its last block, ${head.lastBlockHeight}, is ${duration(ageMs)} old`,
-    ),
+    blocks('sequencer-down', name, {
+      what: `the sequencer makes no block: ${cause.what}`,
+      why: 'the chain is down',
+      cure: cause.cure,
+      evidence:
+        head === null
+          ? `its RPC does not answer; journalctl -u ${unit}`
+          : `its last block, ${head.lastBlockHeight}, is ${duration(ageMs)} old`,
+    }),
   ]
 }

@@ -51,14 +51,12 @@ export async function otherChainFindings(context: NodesContext): Promise<Finding
     const other = otherUserOf(printed ?? '', unit, paths)
     if (other === undefined) return []
     const { evha, run } = dirsNamedAfter(unit)
-    return blocks(
-      'paths-of-other-chain',
-      name,
-      `${other.dir} belongs to the chain of ${other.unit}`,
-      "each chain on a host needs its own directories for evha's files",
-      `write into the runbook: paths: { evha: ${evha}, run: ${run} }; if that unit is this chain's, correct node.unit`,
-      `${other.unit} looks for its permit there`,
-    )
+    return blocks('paths-of-other-chain', name, {
+      what: `${other.dir} belongs to the chain of ${other.unit}`,
+      why: "each chain on a host needs its own directories for evha's files",
+      cure: `write into the runbook: paths: { evha: ${evha}, run: ${run} }; if that unit is this chain's, correct node.unit`,
+      evidence: `${other.unit} looks for its permit there`,
+    })
   })
   return (await Promise.all(found)).flat()
 }

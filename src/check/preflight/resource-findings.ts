@@ -25,14 +25,12 @@ export function resourceFindings(
 export function roomFindings(spec: NodeSpec, resources: HostResources): RawFinding[] {
   return [
     ...resources.badLinks.map((link) =>
-      blocks(
-        'bad-link',
-        spec.name,
-        link,
-        "evha works there as root, and the node's user could point the link at any file of the host",
-        'find out who made the link, and put the file itself in its place. If the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
-        `find ${spec.home} -maxdepth 2 -type l -ls`,
-      ),
+      blocks('bad-link', spec.name, {
+        what: link,
+        why: "evha works there as root, and the node's user could point the link at any file of the host",
+        cure: 'find out who made the link, and put the file itself in its place. If the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
+        evidence: `find ${spec.home} -maxdepth 2 -type l -ls`,
+      }),
     ),
     ...unmeasuredFindings(
       spec.name,
@@ -41,14 +39,12 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
         .map((dir) => ({ what: `the free space at ${dir}`, why: `df -P -B 1 ${dir} fails` })),
     ),
     ...resources.readOnly.map((dir) =>
-      blocks(
-        'read-only',
-        spec.name,
-        `${dir} cannot be written`,
-        'the file system is read-only, or the login may not write there',
-        `mount -o remount,rw ${dir}; or name another directory in the runbook. After a disk error in dmesg, run fsck first`,
-        `test -w ${dir} fails, or sync ${dir}`,
-      ),
+      blocks('read-only', spec.name, {
+        what: `${dir} cannot be written`,
+        why: 'the file system is read-only, or the login may not write there',
+        cure: `mount -o remount,rw ${dir}; or name another directory in the runbook. After a disk error in dmesg, run fsck first`,
+        evidence: `test -w ${dir} fails, or sync ${dir}`,
+      }),
     ),
     ...fullDisks(spec, resources),
   ]
@@ -61,14 +57,12 @@ function fullDisks({ name }: NodeSpec, { free, readOnly }: HostResources): RawFi
     .map(([dir, bytes]) => ({ dir, left: sizeInWords(bytes) }))
   return [...new Set(full.map(({ left }) => left))].map((left) => {
     const dirs = full.flatMap((one) => (one.left === left ? [one.dir] : []))
-    return blocks(
-      'disk-full',
-      name,
-      `only ${left} are free at ${dirs.join(', ')}`,
-      'a node that cannot write stops, and so does a step of evha',
-      `make room: at least ${sizeInWords(roomBytes)}; df -h ${dirs.join(' ')}`,
-      `df -P ${dirs.join(' ')}`,
-    )
+    return blocks('disk-full', name, {
+      what: `only ${left} are free at ${dirs.join(', ')}`,
+      why: 'a node that cannot write stops, and so does a step of evha',
+      cure: `make room: at least ${sizeInWords(roomBytes)}; df -h ${dirs.join(' ')}`,
+      evidence: `df -P ${dirs.join(' ')}`,
+    })
   })
 }
 
@@ -76,18 +70,18 @@ function fullDisks({ name }: NodeSpec, { free, readOnly }: HostResources): RawFi
 export function unkeptClock({ name }: NodeSpec, { ntp }: HostResources): RawFinding[] {
   if (ntp === 'yes') return []
   return [
-    warns(
-      'no-ntp',
-      name,
-      ntp === 'no'
-        ? 'its clock is not synchronized by NTP'
-        : 'it is unknown whether its clock is synchronized by NTP',
-      'if the clocks drift apart, the leader or its followers stop',
-      ntp === 'no'
-        ? 'timedatectl set-ntp true; then check that it reaches a time server'
-        : 'check that a time service runs: timedatectl; if that does not show it: systemctl status systemd-timesyncd chrony ntp',
-      `timedatectl show: ${ntp === '' ? 'no answer' : `NTPSynchronized=${ntp}`}`,
-    ),
+    warns('no-ntp', name, {
+      what:
+        ntp === 'no'
+          ? 'its clock is not synchronized by NTP'
+          : 'it is unknown whether its clock is synchronized by NTP',
+      why: 'if the clocks drift apart, the leader or its followers stop',
+      cure:
+        ntp === 'no'
+          ? 'timedatectl set-ntp true; then check that it reaches a time server'
+          : 'check that a time service runs: timedatectl; if that does not show it: systemctl status systemd-timesyncd chrony ntp',
+      evidence: `timedatectl show: ${ntp === '' ? 'no answer' : `NTPSynchronized=${ntp}`}`,
+    }),
   ]
 }
 
@@ -110,14 +104,12 @@ function openKeys(spec: NodeSpec, resources: HostResources, user: string): RawFi
   return Object.entries(resources.modes)
     .filter(([, mode]) => /[1-7]$|[1-7].$/.test(mode.slice(-2)))
     .map(([file, mode]) => ({
-      ...warns(
-        'key-mode',
-        spec.name,
-        `${file} has mode ${mode}`,
-        'other users of the host can read or change the file, and sign for the chain',
-        `chmod 600 ${file}`,
-        `stat -c %a ${file}: ${mode}, its owner is ${resources.owners[file]}`,
-      ),
+      ...warns('key-mode', spec.name, {
+        what: `${file} has mode ${mode}`,
+        why: 'other users of the host can read or change the file, and sign for the chain',
+        cure: `chmod 600 ${file}`,
+        evidence: `stat -c %a ${file}: ${mode}, its owner is ${resources.owners[file]}`,
+      }),
       // Only the owner keeps access after this; a node that is not the owner may read the file through its group.
       ...(resources.owners[file] === (user === '' ? 'root' : user)
         ? { fix: { commands: [['chmod', '600', file] as const], undo: `chmod ${mode} ${file}` } }
@@ -140,14 +132,12 @@ function passphraseWithoutUser(spec: NodeSpec, resources: HostResources, user: s
   ] as const
   return [
     {
-      ...blocks(
-        'user-missing',
-        spec.name,
-        `the user ${user} does not exist, so it cannot own ${file}`,
-        'the node could not read its passphrase',
-        `${useradd.join(' ')} && chown ${user} ${file}`,
-        `id -u ${user} fails`,
-      ),
+      ...blocks('user-missing', spec.name, {
+        what: `the user ${user} does not exist, so it cannot own ${file}`,
+        why: 'the node could not read its passphrase',
+        cure: `${useradd.join(' ')} && chown ${user} ${file}`,
+        evidence: `id -u ${user} fails`,
+      }),
       fix: {
         commands: [useradd, ['chown', user, file]],
         undo: `chown ${resources.owners[file]} ${file} && userdel ${user}`,
@@ -169,14 +159,12 @@ function closedKey(
 ): Finding {
   const [mode, owner] = [resources.modes[file], resources.owners[file]]
   return {
-    ...blocks(
-      'key-unreadable',
-      spec.name,
-      `${user} cannot read ${file}`,
-      'the node runs as that user',
-      `chown ${user} ${file} && chmod 600 ${file}; its directories must be searchable for that user: namei -l ${file}`,
-      `runuser -u ${user} -- test -r ${file} fails; its owner is ${owner}, its mode ${mode}`,
-    ),
+    ...blocks('key-unreadable', spec.name, {
+      what: `${user} cannot read ${file}`,
+      why: 'the node runs as that user',
+      cure: `chown ${user} ${file} && chmod 600 ${file}; its directories must be searchable for that user: namei -l ${file}`,
+      evidence: `runuser -u ${user} -- test -r ${file} fails; its owner is ${owner}, its mode ${mode}`,
+    }),
     // No automatic cure on the source, where another user may read the file today.
     ...(isSource
       ? {}
@@ -211,14 +199,12 @@ export function takenPorts(
     .map(([what, host, port]) =>
       whereIdle(
         `ss -ltnp 'sport = :${port}' shows the process; end it, or name another port in the runbook`,
-        blocks(
-          'port-taken',
-          name,
-          `another process already listens on ${hostPort(host, port)}`,
-          `the node needs it for ${what}`,
-          `ss -ltnp 'sport = :${port}' shows the process; name another port in the runbook`,
-          '/proc/net/tcp lists a listening socket there',
-        ),
+        blocks('port-taken', name, {
+          what: `another process already listens on ${hostPort(host, port)}`,
+          why: `the node needs it for ${what}`,
+          cure: `ss -ltnp 'sport = :${port}' shows the process; name another port in the runbook`,
+          evidence: '/proc/net/tcp lists a listening socket there',
+        }),
       ),
     )
 }
@@ -241,14 +227,12 @@ export function sameHost(
       if (other === undefined) seen.set(key, spec)
       else if (found.length === 0)
         found.push(
-          blocks(
-            'same-host',
-            spec.name,
-            `it is the same host as ${other.name}, with the same ${what} (${path})`,
-            "one host must not count twice towards a majority, and the two nodes would overwrite each other's files",
-            'name another host; or, if the nodes must share a host, give each its own home, unit, rpc, ports and paths',
-            `the boot id is ${bootId} on both`,
-          ),
+          blocks('same-host', spec.name, {
+            what: `it is the same host as ${other.name}, with the same ${what} (${path})`,
+            why: "one host must not count twice towards a majority, and the two nodes would overwrite each other's files",
+            cure: 'name another host; or, if the nodes must share a host, give each its own home, unit, rpc, ports and paths',
+            evidence: `the boot id is ${bootId} on both`,
+          }),
         )
     }
     return found

@@ -29,59 +29,49 @@ export function sourceFindings(
   const found: Finding[] = []
   if (unit.active !== 'active')
     found.push(
-      blocks(
-        'sequencer-down',
-        spec.name,
-        `${spec.unit} is ${unit.active || 'unknown to systemd'}`,
-        'a migration needs a running sequencer under systemd',
-        `systemctl status ${spec.unit} says why; if no other node makes the blocks: systemctl start ${spec.unit}; or correct its unit in the runbook: node.unit`,
-        `systemctl show: ActiveState=${unit.active}, SubState=${unit.sub}, Result=${unit.result}`,
-      ),
+      blocks('sequencer-down', spec.name, {
+        what: `${spec.unit} is ${unit.active || 'unknown to systemd'}`,
+        why: 'a migration needs a running sequencer under systemd',
+        cure: `systemctl status ${spec.unit} says why; if no other node makes the blocks: systemctl start ${spec.unit}; or correct its unit in the runbook: node.unit`,
+        evidence: `systemctl show: ActiveState=${unit.active}, SubState=${unit.sub}, Result=${unit.result}`,
+      }),
     )
   const { data } = homeFiles(spec.home)
   if (survey.dataFiles > listedFilesMax)
     found.push(
-      blocks(
-        'too-many-files',
-        spec.name,
-        `there are ${survey.dataFiles} files below ${data}`,
-        `evha compares the files of all hosts, and can list ${listedFilesMax} of them`,
-        `if some belong to no database, such as backups, keep them in another directory. This lists all but the tables, also files that the node needs: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
-        `du -s --inodes ${data}`,
-      ),
+      blocks('too-many-files', spec.name, {
+        what: `there are ${survey.dataFiles} files below ${data}`,
+        why: `evha compares the files of all hosts, and can list ${listedFilesMax} of them`,
+        cure: `if some belong to no database, such as backups, keep them in another directory. This lists all but the tables, also files that the node needs: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
+        evidence: `du -s --inodes ${data}`,
+      }),
     )
   for (const path of strayFiles(spec, unit))
     found.push(
-      blocks(
-        'unit-file-shared',
-        spec.name,
-        `${path} is part of ${spec.unit}`,
-        `evha changes and restores only files in ${spec.paths.units} that belong to this unit alone`,
-        `cp ${path} ${path === unit.fragmentPath ? spec.paths.units : ownDropIns(spec)}/ && systemctl daemon-reload: systemd then uses the copy`,
-        'systemctl show: FragmentPath and DropInPaths',
-      ),
+      blocks('unit-file-shared', spec.name, {
+        what: `${path} is part of ${spec.unit}`,
+        why: `evha changes and restores only files in ${spec.paths.units} that belong to this unit alone`,
+        cure: `cp ${path} ${path === unit.fragmentPath ? spec.paths.units : ownDropIns(spec)}/ && systemctl daemon-reload: systemd then uses the copy`,
+        evidence: 'systemctl show: FragmentPath and DropInPaths',
+      }),
     )
   if (unit.needsReload)
     found.push(
-      blocks(
-        'unit-needs-reload',
-        spec.name,
-        `a file of ${spec.unit} changed after systemd read it`,
-        'evha reloads systemd during the preparation, so the next start would differ from the last one',
-        `inspect the change: systemctl cat ${spec.unit}; then: systemctl daemon-reload`,
-        'systemctl show: NeedDaemonReload=yes',
-      ),
+      blocks('unit-needs-reload', spec.name, {
+        what: `a file of ${spec.unit} changed after systemd read it`,
+        why: 'evha reloads systemd during the preparation, so the next start would differ from the last one',
+        cure: `inspect the change: systemctl cat ${spec.unit}; then: systemctl daemon-reload`,
+        evidence: 'systemctl show: NeedDaemonReload=yes',
+      }),
     )
   if (unit.unitFileState !== 'enabled')
     found.push({
-      ...warns(
-        'unit-disabled',
-        spec.name,
-        `${spec.unit} is not enabled`,
-        'after a reboot of the host the chain would be down',
-        `systemctl enable ${spec.unit}`,
-        `systemctl show: UnitFileState=${unit.unitFileState}`,
-      ),
+      ...warns('unit-disabled', spec.name, {
+        what: `${spec.unit} is not enabled`,
+        why: 'after a reboot of the host the chain would be down',
+        cure: `systemctl enable ${spec.unit}`,
+        evidence: `systemctl show: UnitFileState=${unit.unitFileState}`,
+      }),
       ...(unit.unitFileState === 'disabled'
         ? {
             fix: {
@@ -93,48 +83,40 @@ export function sourceFindings(
     })
   if (survey.signerIsMount)
     found.push(
-      blocks(
-        'key-is-mount',
-        spec.name,
-        `${signerPath(spec)} is a separate mount`,
-        'evha renames the key while the chain is down, so that no other process can sign; a mount cannot be renamed',
-        `mount the whole directory of the key instead of this one file; this shows the mount: findmnt ${signerPath(spec)}`,
-        `/proc/self/mountinfo has ${signerPath(spec)}`,
-      ),
+      blocks('key-is-mount', spec.name, {
+        what: `${signerPath(spec)} is a separate mount`,
+        why: 'evha renames the key while the chain is down, so that no other process can sign; a mount cannot be renamed',
+        cure: `mount the whole directory of the key instead of this one file; this shows the mount: findmnt ${signerPath(spec)}`,
+        evidence: `/proc/self/mountinfo has ${signerPath(spec)}`,
+      }),
     )
   if (!survey.storeThere)
     found.push(
-      blocks(
-        'database-missing',
-        spec.name,
-        `there is no database ${spec.db} below ${homeFiles(spec.home).data}`,
-        'evha must lock the same database that the node opens',
-        'name it in the runbook: node.db',
-        `there is no directory ${lockDir(spec)}`,
-      ),
+      blocks('database-missing', spec.name, {
+        what: `there is no database ${spec.db} below ${homeFiles(spec.home).data}`,
+        why: 'evha must lock the same database that the node opens',
+        cure: 'name it in the runbook: node.db',
+        evidence: `there is no directory ${lockDir(spec)}`,
+      }),
     )
   if (config.dbPath !== dataDirName)
     found.push(
-      blocks(
-        'database-outside-home',
-        spec.name,
-        `db_path is ${config.dbPath}`,
-        'evha copies only data below the home',
-        'when the node is down for another reason, put its databases below HOME/data and set db_path to data',
-        `db_path in ${homeFiles(spec.home).config} and the flags of ${spec.unit}`,
-      ),
+      blocks('database-outside-home', spec.name, {
+        what: `db_path is ${config.dbPath}`,
+        why: 'evha copies only data below the home',
+        cure: 'when the node is down for another reason, put its databases below HOME/data and set db_path to data',
+        evidence: `db_path in ${homeFiles(spec.home).config} and the flags of ${spec.unit}`,
+      }),
     )
   found.push(...versionFindings(spec, survey, upgradeCommand(isContained)))
   if (config.txSigner !== undefined && !isAtLeast(buildOf(survey), txSignerSince))
     found.push(
-      blocks(
-        'node-setting',
-        spec.name,
-        `da.tx_signer.enabled is true, and the node may be older than ${txSignerSince}`,
-        "the guards could not heal such a node's finality, because they cannot sign a submission",
-        `${upgradeCure}; ${upgradeCommand(isContained)}`,
-        `${spec.binary} version: ${survey.binaryVersion.slice(0, 80)}`,
-      ),
+      blocks('node-setting', spec.name, {
+        what: `da.tx_signer.enabled is true, and the node may be older than ${txSignerSince}`,
+        why: "the guards could not heal such a node's finality, because they cannot sign a submission",
+        cure: `${upgradeCure}; ${upgradeCommand(isContained)}`,
+        evidence: `${spec.binary} version: ${survey.binaryVersion.slice(0, 80)}`,
+      }),
     )
   const evidence = `${homeFiles(spec.home).config}, and the flags of ${spec.unit} above it`
   for (const problem of configProblems(config)) found.push(fromProblem(spec, problem, evidence))
@@ -160,14 +142,12 @@ export function newerFindings({ name }: NodeSpec, build: Build): Finding[] {
   const what = newerThanTested(build)
   if (what === null) return []
   return [
-    warns(
-      'binary-untested',
-      name,
+    warns('binary-untested', name, {
       what,
-      "evha and its guard read the node's store, Raft log and messages, which a release may change",
-      'update evha, if there is a newer one; otherwise try this build on staging hosts first',
-      `its \`version\`: ${build.version.slice(0, 80)}`,
-    ),
+      why: "evha and its guard read the node's store, Raft log and messages, which a release may change",
+      cure: 'update evha, if there is a newer one; otherwise try this build on staging hosts first',
+      evidence: `its \`version\`: ${build.version.slice(0, 80)}`,
+    }),
   ]
 }
 
@@ -187,5 +167,10 @@ function strayFiles(spec: NodeSpec, unit: UnitState): readonly string[] {
 
 function fromProblem(spec: NodeSpec, problem: ConfigProblem, evidence: string): Finding {
   const level = problem.blocks ? blocks : warns
-  return level('node-setting', spec.name, problem.problem, problem.why, problem.cure, evidence)
+  return level('node-setting', spec.name, {
+    what: problem.problem,
+    why: problem.why,
+    cure: problem.cure,
+    evidence,
+  })
 }

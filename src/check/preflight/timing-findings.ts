@@ -9,13 +9,11 @@ export function timingFindings(
 ): RawFinding[] {
   if (timing === 'auto' || rttMaxMs === null || timing.leaseMs > rttMaxMs) return []
   return [
-    blocks(
-      'lease-too-short',
-      source,
-      `raft.timing.leaseMs in the runbook is ${timing.leaseMs} ms, and another node is ${Math.ceil(rttMaxMs)} ms away`,
-      'a leader would step down before the others can answer: the cluster would make no block',
-      'write `timing: auto` under `raft` in the runbook; evha then chooses timeouts that fit the measured round trips',
-      'the largest round trip between two nodes',
-    ),
+    blocks('lease-too-short', source, {
+      what: `raft.timing.leaseMs in the runbook is ${timing.leaseMs} ms, and another node is ${Math.ceil(rttMaxMs)} ms away`,
+      why: 'a leader would step down before the others can answer: the cluster would make no block',
+      cure: 'write `timing: auto` under `raft` in the runbook; evha then chooses timeouts that fit the measured round trips',
+      evidence: 'the largest round trip between two nodes',
+    }),
   ]
 }

@@ -45,18 +45,18 @@ function differs(spec: NodeSpec, own: readonly Departure[]): Finding {
       ? `${key} to the value with which the members were started`
       : `${key} to ${shownValue(key, usual)}`,
   )
-  return blocks(
-    'settings-differ',
-    spec.name,
-    `${inFiles.length === 0 ? 'its process still runs' : 'it is configured'} with another ${keys} than the chain uses`,
-    own.every(({ key }) => changedTogether.includes(key))
+  return blocks('settings-differ', spec.name, {
+    what: `${inFiles.length === 0 ? 'its process still runs' : 'it is configured'} with another ${keys} than the chain uses`,
+    why: own.every(({ key }) => changedTogether.includes(key))
       ? "the chain's pace would change whenever this member leads"
       : 'as the leader it would not use DA as the other nodes do, and finality would stop',
-    inFiles.length === 0
-      ? restart
-      : `on ${spec.name} set ${wanted.join(' and ')}, in ${configPath(spec)} or in the flag that overrides it. If it has started since that edit: ${restart}`,
-    inFiles.length === 0
-      ? 'GetNamespace of each member'
-      : inFiles.map(({ key, value }) => `its ${key} is ${shownValue(key, value)}`).join(', '),
-  )
+    cure:
+      inFiles.length === 0
+        ? restart
+        : `on ${spec.name} set ${wanted.join(' and ')}, in ${configPath(spec)} or in the flag that overrides it. If it has started since that edit: ${restart}`,
+    evidence:
+      inFiles.length === 0
+        ? 'GetNamespace of each member'
+        : inFiles.map(({ key, value }) => `its ${key} is ${shownValue(key, value)}`).join(', '),
+  })
 }

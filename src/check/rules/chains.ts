@@ -29,29 +29,25 @@ export const sameChain = ofCluster<ChainSnapshot>("the members' blocks", 'canBlo
     if (minority === null || minority.some((name) => repairOf(name, roster) === null)) {
       const isComplete = roster.voting.length === roster.seats.length
       return [
-        blocks(
-          'chain-forked',
-          everyNode,
-          `the members have different blocks at height ${difference.height}, and no majority agrees on one of them`,
-          'at least one of them serves a fork',
-          isComplete
+        blocks('chain-forked', everyNode, {
+          what: `the members have different blocks at height ${difference.height}, and no majority agrees on one of them`,
+          why: 'at least one of them serves a fork',
+          cure: isComplete
             ? chooseBranch
             : `bring back the members that are down; if they are lost: ${chooseBranch}`,
-          inWords(difference),
-        ),
+          evidence: inWords(difference),
+        }),
       ]
     }
     for (const name of minority) if (!firstOf.has(name)) firstOf.set(name, difference)
   }
   return [...firstOf].map(([name, difference]) =>
-    blocks(
-      'member-forked',
-      name,
-      `its blocks differ from the majority's, starting at block ${difference.height}`,
-      'this member serves a fork, and as leader it would sign those heights a second time',
-      repairOf(name, roster) ?? chooseBranch,
-      `at block ${difference.height}, ${inWords(difference)}`,
-    ),
+    blocks('member-forked', name, {
+      what: `its blocks differ from the majority's, starting at block ${difference.height}`,
+      why: 'this member serves a fork, and as leader it would sign those heights a second time',
+      cure: repairOf(name, roster) ?? chooseBranch,
+      evidence: `at block ${difference.height}, ${inWords(difference)}`,
+    }),
   )
 })
 
@@ -62,16 +58,15 @@ export function contradictionFindings(host: string, { contradicted, earlier, fro
   const more =
     heights.length === 1 ? '' : `, and at ${heights.length - 1} more heights up to ${heights.at(-1)}`
   return [
-    (contradicted.length > 0 ? blocks : warns)(
-      'da-contradicts',
-      host,
-      `DA has a signed block that differs from the chain's at height ${heights[0]}${more}`,
-      'the height was signed twice; a full node that took that block from DA is on another branch, and stops',
-      `compare block ${heights[0]} of your full nodes with this chain's, and give those that differ a copy of this chain's store`,
-      contradicted.length > 0
-        ? `the proposer's headers at the DA heights ${from} to ${to}`
-        : 'an earlier check found it',
-    ),
+    (contradicted.length > 0 ? blocks : warns)('da-contradicts', host, {
+      what: `DA has a signed block that differs from the chain's at height ${heights[0]}${more}`,
+      why: 'the height was signed twice; a full node that took that block from DA is on another branch, and stops',
+      cure: `compare block ${heights[0]} of your full nodes with this chain's, and give those that differ a copy of this chain's store`,
+      evidence:
+        contradicted.length > 0
+          ? `the proposer's headers at the DA heights ${from} to ${to}`
+          : 'an earlier check found it',
+    }),
   ]
 }
 

@@ -38,14 +38,12 @@ export function accessFindings(node: NodeSnapshot, answers: DaAnswers, roster: R
 }
 
 const unknownLimit = (name: string): Finding =>
-  notes(
-    'not-checked',
-    name,
-    'not checked: whether its DA node takes large requests',
-    'one submission that does not pass stops finality',
-    'evha check RUNBOOK',
-    'DA limits the rate of requests, or did not answer again',
-  )
+  notes('not-checked', name, {
+    what: 'not checked: whether its DA node takes large requests',
+    why: 'one submission that does not pass stops finality',
+    cure: 'evha check RUNBOOK',
+    evidence: 'DA limits the rate of requests, or did not answer again',
+  })
 
 export function otherDaFindings(
   { spec, otherDa = [] }: MemberSettings,
@@ -54,13 +52,11 @@ export function otherDaFindings(
 ): Finding[] {
   if (otherDa.length === 0) return []
   return [
-    warns(
-      'da-differs',
-      spec.name,
-      `its ${otherDa.join(', ')} ${otherDa.length === 1 ? 'is' : 'are'} not what the runbook names`,
-      "a member gets the runbook's DA only with a restart by evha",
-      restartOf(roster, nodes.filter(differs).length === 1 ? spec.name : undefined),
-      "its evnode.yaml and its unit, compared with the runbook's `da`",
-    ),
+    warns('da-differs', spec.name, {
+      what: `its ${otherDa.join(', ')} ${otherDa.length === 1 ? 'is' : 'are'} not what the runbook names`,
+      why: "a member gets the runbook's DA only with a restart by evha",
+      cure: restartOf(roster, nodes.filter(differs).length === 1 ? spec.name : undefined),
+      evidence: "its evnode.yaml and its unit, compared with the runbook's `da`",
+    }),
   ]
 }

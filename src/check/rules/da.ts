@@ -56,14 +56,12 @@ export const daRules: readonly Rule[] = [
     known(forced).length === 0
       ? []
       : [
-          warns(
-            'forced-inclusion-lag',
-            everyNode,
-            'the next failover would be slow, because the chain uses forced inclusion',
-            downtimesInWords(known(forced)),
-            'change the leader only when you must; `evha recover RUNBOOK` goes back to one sequencer',
-            'how far each member has read DA, compared with the leader',
-          ),
+          warns('forced-inclusion-lag', everyNode, {
+            what: 'the next failover would be slow, because the chain uses forced inclusion',
+            why: downtimesInWords(known(forced)),
+            cure: 'change the leader only when you must; `evha recover RUNBOOK` goes back to one sequencer',
+            evidence: 'how far each member has read DA, compared with the leader',
+          }),
         ],
   ),
 ]
@@ -98,23 +96,19 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot, snapshot: Snapshot,
   const seen = `${lateness(submitted)}, and is not submitted`
   const falseHeights = falseHeightsInWords(known(snapshot.daHeights).progress)
   if (submitted.rises)
-    return warns(
-      'da-catching-up',
-      name,
-      `the leader is late in submitting blocks to DA, but is catching up${falseHeights}`,
+    return warns('da-catching-up', name, {
+      what: `the leader is late in submitting blocks to DA, but is catching up${falseHeights}`,
       why,
-      'wait, and check again',
-      seen,
-    )
+      cure: 'wait, and check again',
+      evidence: seen,
+    })
   const cause = blockerOf(leader, roster)?.what
-  return blocks(
-    'da-not-submitted',
-    name,
-    `it is the leader, and no block after ${submitted.height} reaches DA${cause === undefined ? '' : `: ${cause}`}${falseHeights}`,
+  return blocks('da-not-submitted', name, {
+    what: `it is the leader, and no block after ${submitted.height} reaches DA${cause === undefined ? '' : `: ${cause}`}${falseHeights}`,
     why,
-    cureForLeader(leader, snapshot, roster),
-    seen,
-  )
+    cure: cureForLeader(leader, snapshot, roster),
+    evidence: seen,
+  })
 }
 
 function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: Roster): Finding[] {
@@ -129,24 +123,20 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: R
     if (node === undefined) return []
     const seen = `${lateness(one)} and is submitted, but this member has not seen that block on DA`
     if (one.rises)
-      return warns(
-        'da-catching-up',
-        name,
-        'it is late in reading blocks back from DA, but is catching up',
-        'if it becomes the leader before it has caught up, finality stalls on it',
-        'wait, and check again',
-        seen,
-      )
+      return warns('da-catching-up', name, {
+        what: 'it is late in reading blocks back from DA, but is catching up',
+        why: 'if it becomes the leader before it has caught up, finality stalls on it',
+        cure: 'wait, and check again',
+        evidence: seen,
+      })
     // A follower's height holds up nothing of the chain.
     const found = (what: string, cure: string) =>
-      (name === leader || areAllLost ? blocks : warns)(
-        'da-inclusion-stuck',
-        name,
-        `finality is stuck: its DA-included height stays at ${one.height}${what}`,
+      (name === leader || areAllLost ? blocks : warns)('da-inclusion-stuck', name, {
+        what: `finality is stuck: its DA-included height stays at ${one.height}${what}`,
         why,
         cure,
-        seen,
-      )
+        evidence: seen,
+      })
     if (known(node.da).head.kind !== 'ok' || known(node.da).endsSubscriptions === true)
       return found('', 'fix its access to DA first: see the other finding of this node')
     if (one.isLost)
@@ -191,14 +181,12 @@ function repeatedHeader(all: readonly RepeatedHeader[]): Finding[] {
   const { block, daHeight, agoMs } = newest
   const isRepublished = all.some((one) => one.block === block && one.isRepublished)
   return [
-    warns(
-      'da-header-repeated',
-      everyNode,
-      `the header of block ${block} reached DA twice in a row without the block's data${isRepublished ? '; a guard has published both again, so that full nodes can continue' : ''}`,
-      'finality stalls on a full node that has read only those two copies',
-      `if the DA-included height of a full node stays at ${block - 1}, its operator stops it cleanly, and starts it once with ${daStartFlag}=${daHeight}`,
-      `a guard found the second copy at DA height ${daHeight}, ${duration(agoMs)} ago`,
-    ),
+    warns('da-header-repeated', everyNode, {
+      what: `the header of block ${block} reached DA twice in a row without the block's data${isRepublished ? '; a guard has published both again, so that full nodes can continue' : ''}`,
+      why: 'finality stalls on a full node that has read only those two copies',
+      cure: `if the DA-included height of a full node stays at ${block - 1}, its operator stops it cleanly, and starts it once with ${daStartFlag}=${daHeight}`,
+      evidence: `a guard found the second copy at DA height ${daHeight}, ${duration(agoMs)} ago`,
+    }),
   ]
 }
 
@@ -226,18 +214,16 @@ function startFindings(
       entrypoint: entrypointLine(spec),
     }),
   ]
-  const finding = warns(
-    'da-start-stale',
-    spec.name,
-    hasKeeper
+  const finding = warns('da-start-stale', spec.name, {
+    what: hasKeeper
       ? 'the height from which it reads DA after a restart is no longer updated'
       : "at every start it reads DA from the chain's first height",
-    'once DA has pruned that height, finality stalls on this member at its next start',
-    fixAndRestart,
-    hasKeeper
+    why: 'once DA has pruned that height, finality stalls on this member at its next start',
+    cure: fixAndRestart,
+    evidence: hasKeeper
       ? `it would start at DA height ${kept}, but has already included a block from DA height ${at}`
       : `${unit} does not run ${keeper.path}`,
-  )
+  })
   return [
     { ...finding, fix: { commands, undo: `mv ${unit}.before-da-start ${unit}; systemctl daemon-reload` } },
   ]

@@ -44,16 +44,15 @@ export const guardRules: readonly Rule[] = [
     // A DA node that fails evha too has a finding of its own.
     if (['', 'ok', 'node-silent'].includes(lack) || ifKnown(da)?.head.kind !== 'ok') return []
     return [
-      warns(
-        'guard-cannot-read-da',
-        spec.name,
-        `its guard could not compare the chain with DA: ${lackInWords(lack)}`,
-        lack === 'no-openssl'
-          ? 'the guard cannot publish a block again, and one forged header would keep this member from leading after a reboot of all hosts'
-          : 'after a reboot of all hosts this member could not lead',
-        `${cureOfLack[lack] ?? 'read the log of its guard'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
-        `the guard says ${lack}`,
-      ),
+      warns('guard-cannot-read-da', spec.name, {
+        what: `its guard could not compare the chain with DA: ${lackInWords(lack)}`,
+        why:
+          lack === 'no-openssl'
+            ? 'the guard cannot publish a block again, and one forged header would keep this member from leading after a reboot of all hosts'
+            : 'after a reboot of all hosts this member could not lead',
+        cure: `${cureOfLack[lack] ?? 'read the log of its guard'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
+        evidence: `the guard says ${lack}`,
+      }),
     ]
   }),
   // The first rule names a member whose guard cannot be read.
@@ -78,14 +77,12 @@ export const guardRules: readonly Rule[] = [
           ? `DA is ${onDa - logged} blocks ahead`
           : `its hosts have seen ${highest - logged} more blocks`
       return [
-        blocks(
-          'chain-gone-back',
-          everyNode,
-          `the cluster has gone back in time, as after a restore from backups: ${ahead}`,
-          'a leader would sign those heights a second time, so the guards let no member lead',
-          'evha recover RUNBOOK; it fetches the missing blocks from DA and your full nodes, and continues above them',
-          `the Raft logs end at block ${logged}; the guards know of block ${highest}`,
-        ),
+        blocks('chain-gone-back', everyNode, {
+          what: `the cluster has gone back in time, as after a restore from backups: ${ahead}`,
+          why: 'a leader would sign those heights a second time, so the guards let no member lead',
+          cure: 'evha recover RUNBOOK; it fetches the missing blocks from DA and your full nodes, and continues above them',
+          evidence: `the Raft logs end at block ${logged}; the guards know of block ${highest}`,
+        }),
       ]
     },
   ),
@@ -104,16 +101,15 @@ function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSet
   ]
   return [
     {
-      ...(guardDrift === dropIn ? blocks : warns)(
-        'guard-missing',
-        spec.name,
-        guardDrift === dropIn
-          ? 'it has no guard'
-          : 'its guard differs from the one that this version of evha installs for this runbook',
-        'a member may sign heights twice after a power cut or a restore, and the chain may stay down while one member is missing',
-        'evha check RUNBOOK --fix',
-        `${guardDrift} is missing or differs`,
-      ),
+      ...(guardDrift === dropIn ? blocks : warns)('guard-missing', spec.name, {
+        what:
+          guardDrift === dropIn
+            ? 'it has no guard'
+            : 'its guard differs from the one that this version of evha installs for this runbook',
+        why: 'a member may sign heights twice after a power cut or a restore, and the chain may stay down while one member is missing',
+        cure: 'evha check RUNBOOK --fix',
+        evidence: `${guardDrift} is missing or differs`,
+      }),
       fix: {
         commands: [argv, ...renewals],
         stdin: String(stdin),
@@ -129,14 +125,12 @@ function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Fin
   if (!isGuardStopped || guardDrift === dropIn) return []
   return [
     {
-      ...blocks(
-        'guard-stopped',
-        spec.name,
-        'its guard does not run',
-        withoutGuard,
-        `on ${spec.name}: systemctl start ${guard}`,
-        `${spec.unit} is active, and ${guard} is not`,
-      ),
+      ...blocks('guard-stopped', spec.name, {
+        what: 'its guard does not run',
+        why: withoutGuard,
+        cure: `on ${spec.name}: systemctl start ${guard}`,
+        evidence: `${spec.unit} is active, and ${guard} is not`,
+      }),
       fix: { commands: [startUnit(guard).argv], undo: `systemctl stop ${guard}` },
     },
   ]
@@ -145,28 +139,24 @@ function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Fin
 function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
   if (isGuardStopped || guardDrift !== null || silentMs === null || silentMs <= guardSilenceMaxMs) return []
   const { guard } = guardFiles(spec)
-  const finding = blocks(
-    'guard-frozen',
-    spec.name,
-    'its guard hangs',
-    withoutGuard,
-    'evha check RUNBOOK --fix',
-    `the guard was last active ${duration(silentMs)} ago`,
-  )
+  const finding = blocks('guard-frozen', spec.name, {
+    what: 'its guard hangs',
+    why: withoutGuard,
+    cure: 'evha check RUNBOOK --fix',
+    evidence: `the guard was last active ${duration(silentMs)} ago`,
+  })
   return [{ ...finding, fix: { commands: [restartUnit(guard).argv], undo: `systemctl stop ${guard}` } }]
 }
 
 function spentBudget({ spec, guard }: MemberSettings): Finding[] {
   if (!guard.isBudgetSpent) return []
   return [
-    warns(
-      'guard-budget-spent',
-      spec.name,
-      `its guard has used ${remediesMax} remedies within an hour that no lost leader explains, and waits with further ones`,
-      'a fault keeps coming back, and finality may stall on this member. The guard still prevents a second signature, and still restarts a stopped chain',
-      `fix the other findings of this member. The guard's reasons are on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
-      `its last action: ${guard.said}`,
-    ),
+    warns('guard-budget-spent', spec.name, {
+      what: `its guard has used ${remediesMax} remedies within an hour that no lost leader explains, and waits with further ones`,
+      why: 'a fault keeps coming back, and finality may stall on this member. The guard still prevents a second signature, and still restarts a stopped chain',
+      cure: `fix the other findings of this member. The guard's reasons are on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
+      evidence: `its last action: ${guard.said}`,
+    }),
   ]
 }
 
@@ -175,14 +165,12 @@ function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
   const { kept, volatile } = guardFiles(spec)
   const finding = whereIdle(
     `put the previous build back, or stop what flushes iptables. Then on ${spec.name}: rm -f ${kept}/leaked ${volatile}/leaked`,
-    blocks(
-      'guard-leaked',
-      spec.name,
-      'this member signed a block although its guard had forbidden that, so the guard keeps it stopped',
-      "the guard's packet filter does not work with this build, or something removed its rules; a leader with an outdated store can fork the chain",
-      `read on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
-      `${kept}/leaked has the block's height`,
-    ),
+    blocks('guard-leaked', spec.name, {
+      what: 'this member signed a block although its guard had forbidden that, so the guard keeps it stopped',
+      why: "the guard's packet filter does not work with this build, or something removed its rules; a leader with an outdated store can fork the chain",
+      cure: `read on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
+      evidence: `${kept}/leaked has the block's height`,
+    }),
   )
   return [chooseCure(finding, new Set(votes ? [] : [spec.name]))]
 }
@@ -190,14 +178,12 @@ function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
 /** While blocks come, a member's doubt ends by itself. */
 function doubts({ spec, guard }: MemberSettings): Finding[] {
   const held = (what: string, why: string, cure: string) => [
-    blocks(
-      'guard-in-doubt',
-      spec.name,
-      `its guard does not let it lead: ${what}`,
+    blocks('guard-in-doubt', spec.name, {
+      what: `its guard does not let it lead: ${what}`,
       why,
       cure,
-      `the guard's status is ${guard.absent}`,
-    ),
+      evidence: `the guard's status is ${guard.absent}`,
+    }),
   ]
   if (guard.absent === 'da-unread')
     return held(

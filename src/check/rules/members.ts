@@ -41,16 +41,14 @@ export const blocksCome = ofCluster<ChainSnapshot>(
     const leader = seats.find(({ spec }) => spec.name === roster.leader) ?? voting[0]
     const hasQuorum = voting.length >= quorum && leader !== undefined
     return [
-      blocks(
-        'chain-down',
-        everyNode,
-        produces === null ? 'evha sees no new block from the cluster' : 'the cluster makes no block',
-        hasQuorum
+      blocks('chain-down', everyNode, {
+        what: produces === null ? 'evha sees no new block from the cluster' : 'the cluster makes no block',
+        why: hasQuorum
           ? `${voting.length} of ${seats.length} nodes answer, but no leader makes a block`
           : `${quorum} of ${seats.length} nodes must vote, but only ${voting.length} do`,
-        hasQuorum ? `read the log on ${leader.spec.name}: ${readLog(leader.spec.unit)}` : withoutQuorum,
-        producingIn(snapshot, roster).says,
-      ),
+        cure: hasQuorum ? `read the log on ${leader.spec.name}: ${readLog(leader.spec.unit)}` : withoutQuorum,
+        evidence: producingIn(snapshot, roster).says,
+      }),
     ]
   },
 )
@@ -74,14 +72,12 @@ function behind({ spec, height }: Seat, { voting }: Roster, { pace }: ChainSnaps
   const head = highestHead(voting)
   if ((height ?? 0) >= lowestInTime(head, pace.blockTimeMs)) return []
   return [
-    warns(
-      'member-behind',
-      spec.name,
-      `it is ${head - (height ?? 0)} blocks behind the others`,
-      'it cannot become the leader until it has caught up',
-      `check whether it catches up, and read its log: ${readLog(spec.unit)}`,
-      `it is at block ${height} and rising; the highest member is at ${head}`,
-    ),
+    warns('member-behind', spec.name, {
+      what: `it is ${head - (height ?? 0)} blocks behind the others`,
+      why: 'it cannot become the leader until it has caught up',
+      cure: `check whether it catches up, and read its log: ${readLog(spec.unit)}`,
+      evidence: `it is at block ${height} and rising; the highest member is at ${head}`,
+    }),
   ]
 }
 
@@ -111,18 +107,16 @@ function absence(seat: Seat, roster: Roster): Finding {
     cure: string,
     evidence: string,
     what = 'this member is down or does not vote',
-  ) => blocks(id, name, what, why, cure, evidence)
+  ) => blocks(id, name, { what, why, cure, evidence })
   const seen = status === undefined ? '' : explainStatus({ ...status, host: { spec } }, 'check')
   switch (is) {
     case 'alone':
-      return blocks(
-        'signs-alone',
-        name,
-        'EMERGENCY: it runs without Raft beside the cluster',
-        "it has the chain's key and signs its own blocks, which forks the chain; full nodes and DA may accept them",
-        `at once, on ${name}: systemctl stop ${unit}; then: ${repair ?? 'evha check RUNBOOK'}`,
-        `its RPC answers like a single sequencer, at block ${height}`,
-      )
+      return blocks('signs-alone', name, {
+        what: 'EMERGENCY: it runs without Raft beside the cluster',
+        why: "it has the chain's key and signs its own blocks, which forks the chain; full nodes and DA may accept them",
+        cure: `at once, on ${name}: systemctl stop ${unit}; then: ${repair ?? 'evha check RUNBOOK'}`,
+        evidence: `its RPC answers like a single sequencer, at block ${height}`,
+      })
     case 'hostLost':
       return out(
         'host-lost',
@@ -214,14 +208,12 @@ export const leadersLast = ofCluster<ChainSnapshot>(
     if (losses.length < lossesMin) return []
     const lastMs = Math.min(...losses)
     return [
-      (lastMs < lastsMs ? blocks : warns)(
-        'leaders-lost',
-        everyNode,
-        `the cluster has lost its leader ${losses.length} times in ${duration(lossesWithinMs)}`,
-        'the chain pauses each time, and the transactions that the leader has just accepted are lost',
-        'look for packet loss between the members, or an overloaded host: ping, uptime. For longer Raft timeouts: evha restart RUNBOOK --config raft.heartbeat_timeout=5s --config raft.election_timeout=5s --config raft.leader_lease_timeout=5s',
-        `the members' logs; the last time was ${duration(lastMs)} ago`,
-      ),
+      (lastMs < lastsMs ? blocks : warns)('leaders-lost', everyNode, {
+        what: `the cluster has lost its leader ${losses.length} times in ${duration(lossesWithinMs)}`,
+        why: 'the chain pauses each time, and the transactions that the leader has just accepted are lost',
+        cure: 'look for packet loss between the members, or an overloaded host: ping, uptime. For longer Raft timeouts: evha restart RUNBOOK --config raft.heartbeat_timeout=5s --config raft.election_timeout=5s --config raft.leader_lease_timeout=5s',
+        evidence: `the members' logs; the last time was ${duration(lastMs)} ago`,
+      }),
     ]
   },
 )

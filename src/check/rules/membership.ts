@@ -28,16 +28,15 @@ const specsOf = (nodes: Snapshot['nodes']) => nodes.map(({ spec }) => spec)
 
 const notAMember = (name: string, named: Named, runbook: Listed): Finding => {
   const unlisted = unlistedMembers(runbook, [named])
-  return blocks(
-    'not-a-member',
-    name,
-    'the runbook lists this node, but it is not a member of the cluster',
-    'the members do not count its vote; do not start it',
-    unlisted.length > 0
-      ? cureOfUnlisted(unlisted)
-      : '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
-    `${named.by} lists ${named.members.join(', ')}`,
-  )
+  return blocks('not-a-member', name, {
+    what: 'the runbook lists this node, but it is not a member of the cluster',
+    why: 'the members do not count its vote; do not start it',
+    cure:
+      unlisted.length > 0
+        ? cureOfUnlisted(unlisted)
+        : '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
+    evidence: `${named.by} lists ${named.members.join(', ')}`,
+  })
 }
 
 /** An outdated runbook is likelier than a wish to remove a member, and one of these may be the leader. */
@@ -114,14 +113,12 @@ export function membershipFindings(runbook: Listed, named: readonly Named[]): Fi
   const odd = named
     .filter((one) => !agree(one, usual))
     .map(({ by, members }) =>
-      blocks(
-        'raft-members-differ',
-        by,
-        'its Raft directory lists different members than the rest of the cluster does',
-        'in an election it counts the votes of the wrong members',
-        `evha repair RUNBOOK ${by}`,
-        `${members.join(', ')} here, ${usual.members.join(', ')} on ${usual.by}`,
-      ),
+      blocks('raft-members-differ', by, {
+        what: 'its Raft directory lists different members than the rest of the cluster does',
+        why: 'in an election it counts the votes of the wrong members',
+        cure: `evha repair RUNBOOK ${by}`,
+        evidence: `${members.join(', ')} here, ${usual.members.join(', ')} on ${usual.by}`,
+      }),
     )
   return [...unlistedFindings(runbook, named), ...odd]
 }
@@ -130,14 +127,12 @@ function unlistedFindings(runbook: Listed, named: readonly Named[]): Finding[] {
   const [usual, unlisted] = [usualIn(named), unlistedMembers(runbook, named)]
   if (usual === undefined || unlisted.length === 0) return []
   return [
-    blocks(
-      'members-unlisted',
-      everyNode,
-      `the cluster has members that the runbook does not name: ${unlisted.join(', ')}`,
-      'evha would count the majority wrongly, and would shut those members out of the proxies',
-      cureOfUnlisted(unlisted),
-      `${usual.by} lists ${usual.members.join(', ')}`,
-    ),
+    blocks('members-unlisted', everyNode, {
+      what: `the cluster has members that the runbook does not name: ${unlisted.join(', ')}`,
+      why: 'evha would count the majority wrongly, and would shut those members out of the proxies',
+      cure: cureOfUnlisted(unlisted),
+      evidence: `${usual.by} lists ${usual.members.join(', ')}`,
+    }),
   ]
 }
 

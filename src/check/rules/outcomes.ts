@@ -62,14 +62,12 @@ function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
   const why = 'every transaction waits longer for its block, and the chain takes fewer of them'
   if (!hasSlowed(pace))
     return [
-      warns(
-        'blocks-slow',
-        everyNode,
-        `${made}, and its block time asks for ${perMinute(configuredMs)}`,
+      warns('blocks-slow', everyNode, {
+        what: `${made}, and its block time asks for ${perMinute(configuredMs)}`,
         why,
-        'give the members faster disks or shorter round trips, or raise node.block_time',
-        `the times in its blocks; ${usualMs === null ? 'evha finds no earlier ones of this cluster' : 'it was hardly faster before'}`,
-      ),
+        cure: 'give the members faster disks or shorter round trips, or raise node.block_time',
+        evidence: `the times in its blocks; ${usualMs === null ? 'evha finds no earlier ones of this cluster' : 'it was hardly faster before'}`,
+      }),
     ]
   const successor = successorAmong(
     roster.voting.map(({ spec }) => spec.name),
@@ -78,16 +76,15 @@ function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
   )
   const inspect = `on ${roster.leader ?? 'each member'}: uptime; cat /proc/pressure/io`
   return [
-    blocks(
-      'blocks-slow',
-      roster.leader ?? everyNode,
-      `${made}, and usually ${perMinute(pace.usualMs)}`,
+    blocks('blocks-slow', roster.leader ?? everyNode, {
+      what: `${made}, and usually ${perMinute(pace.usualMs)}`,
       why,
-      successor === undefined
-        ? `inspect the load and the disk, ${inspect}`
-        : `${moveLead} ${successor}; that helps if the leader is the slow one. Inspect its load and its disk, ${inspect}`,
-      `the times in the blocks of the last minute; ${withoutCause(snapshot, roster)}`,
-    ),
+      cure:
+        successor === undefined
+          ? `inspect the load and the disk, ${inspect}`
+          : `${moveLead} ${successor}; that helps if the leader is the slow one. Inspect its load and its disk, ${inspect}`,
+      evidence: `the times in the blocks of the last minute; ${withoutCause(snapshot, roster)}`,
+    }),
   ]
 }
 
@@ -101,16 +98,15 @@ function unservedUsers(snapshot: Snapshot, roster: Roster): Finding[] {
     const reachesLeader = roster.leader !== null && reached.includes(roster.leader)
     const successor =
       reachesLeader || cause?.fix !== undefined ? undefined : successorAmong(reached, snapshot, roster)
-    return blocks(
-      'users-unserved',
-      proxy,
-      `its proxy serves no request, although the chain makes blocks${successor === undefined ? '' : `; it reaches ${successor}, and not the leader`}`,
-      'users who send there wait, and are refused after two minutes',
-      successor === undefined
-        ? (cause?.cure ?? `read the proxy's log on ${proxy}: journalctl -u 'evha-proxy-*' -n 50`)
-        : `${moveLead} ${successor}`,
-      `${seen}; ${cause === undefined ? withoutCause(snapshot, roster) : `${cause.host}: ${cause.what}`}`,
-    )
+    return blocks('users-unserved', proxy, {
+      what: `its proxy serves no request, although the chain makes blocks${successor === undefined ? '' : `; it reaches ${successor}, and not the leader`}`,
+      why: 'users who send there wait, and are refused after two minutes',
+      cure:
+        successor === undefined
+          ? (cause?.cure ?? `read the proxy's log on ${proxy}: journalctl -u 'evha-proxy-*' -n 50`)
+          : `${moveLead} ${successor}`,
+      evidence: `${seen}; ${cause === undefined ? withoutCause(snapshot, roster) : `${cause.host}: ${cause.what}`}`,
+    })
   })
 }
 
@@ -120,24 +116,20 @@ const oneVoteLess =
   'a member restarts whenever it loses the lead, so the cluster has one spare vote less than it seems'
 
 export const cannotStartAgain = (name: string, without: string, roster: Roster): Finding =>
-  blocks(
-    'start-files-lost',
-    name,
-    `it runs, but could not start again without ${without}`,
-    oneVoteLess,
-    repairOf(name, roster) ?? `bring the other members back first, then: evha repair RUNBOOK ${name}`,
-    'those files are missing, damaged or unreadable on its host',
-  )
+  blocks('start-files-lost', name, {
+    what: `it runs, but could not start again without ${without}`,
+    why: oneVoteLess,
+    cure: repairOf(name, roster) ?? `bring the other members back first, then: evha repair RUNBOOK ${name}`,
+    evidence: 'those files are missing, damaged or unreadable on its host',
+  })
 
 function restorable(spec: NodeSpec, files: readonly LostFile[]): Finding {
-  const finding = blocks(
-    'start-files-lost',
-    spec.name,
-    `a file for its start is lost: ${lossesInWords(files)}`,
-    oneVoteLess,
-    "evha check RUNBOOK --fix; it restores the guard's copy, and stops nothing",
-    'its guard has a copy of the file from the time before',
-  )
+  const finding = blocks('start-files-lost', spec.name, {
+    what: `a file for its start is lost: ${lossesInWords(files)}`,
+    why: oneVoteLess,
+    cure: "evha check RUNBOOK --fix; it restores the guard's copy, and stops nothing",
+    evidence: 'its guard has a copy of the file from the time before',
+  })
   const undo = 'what was left of a file stays beside it, as FILE.evha-damaged'
   return { ...finding, fix: { commands: [restoreStartFiles(spec).argv], undo } }
 }
@@ -147,25 +139,21 @@ function changedFindings(spec: NodeSpec, { paths, refusal }: ChangedFiles = { pa
   const changed = `${paths.join(', ')} ${paths.length === 1 ? 'has' : 'have'} changed since its node started`
   if (refusal === undefined)
     return [
-      warns(
-        'start-files-untried',
-        spec.name,
-        `${changed}, and no node has tried that`,
-        'if the node refuses the change, this member does not come back after its next crash or hand-over',
-        'evha check RUNBOOK --fix; it starts a node on trial with these files, and stops nothing',
-        "the times of those files, and the guard's copies",
-      ),
+      warns('start-files-untried', spec.name, {
+        what: `${changed}, and no node has tried that`,
+        why: 'if the node refuses the change, this member does not come back after its next crash or hand-over',
+        cure: 'evha check RUNBOOK --fix; it starts a node on trial with these files, and stops nothing',
+        evidence: "the times of those files, and the guard's copies",
+      }),
     ]
   const compare = paths.map((path) => quoteAll(['diff', `${guardFiles(spec).volatile}/good${path}`, path]))
   return [
-    blocks(
-      'start-files-lost',
-      spec.name,
-      `it runs, but could not start again: ${changed}`,
-      oneVoteLess,
-      `correct or undo that change on ${spec.name}; this shows it there: ${compare.join('; ')}`,
-      `on trial with those files, ${refusal}`,
-    ),
+    blocks('start-files-lost', spec.name, {
+      what: `it runs, but could not start again: ${changed}`,
+      why: oneVoteLess,
+      cure: `correct or undo that change on ${spec.name}; this shows it there: ${compare.join('; ')}`,
+      evidence: `on trial with those files, ${refusal}`,
+    }),
   ]
 }
 

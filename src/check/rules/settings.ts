@@ -90,14 +90,12 @@ function otherPeers(members: readonly MemberSettings[]): Finding[] {
   return others
     .filter(({ config }) => votersIn(config.raft) !== voters)
     .map(({ spec, config }) =>
-      warns(
-        'peers-differ',
-        spec.name,
-        `its evnode.yaml lists different members than the one on ${first.spec.name}`,
-        'a new Raft directory takes its members from this list; two different lists make two clusters',
-        'write the same members into raft.peers of every node; this needs no restart',
-        `${votersIn(config.raft)} here, ${voters} there`,
-      ),
+      warns('peers-differ', spec.name, {
+        what: `its evnode.yaml lists different members than the one on ${first.spec.name}`,
+        why: 'a new Raft directory takes its members from this list; two different lists make two clusters',
+        cure: 'write the same members into raft.peers of every node; this needs no restart',
+        evidence: `${votersIn(config.raft)} here, ${voters} there`,
+      }),
     )
 }
 
@@ -108,14 +106,12 @@ function otherBinaries(members: readonly MemberSettings[]): Finding[] {
   return others
     .filter(({ binary }) => binary.sha256 !== sha256)
     .map(({ spec, binary }) =>
-      warns(
-        'binary-differs',
-        spec.name,
-        `it has a different binary than ${first.spec.name}`,
-        'members with different binaries may compute different blocks',
-        '`evha restart RUNBOOK --binary FILE` gives every node the same binary, one after the other',
-        `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
-      ),
+      warns('binary-differs', spec.name, {
+        what: `it has a different binary than ${first.spec.name}`,
+        why: 'members with different binaries may compute different blocks',
+        cure: '`evha restart RUNBOOK --binary FILE` gives every node the same binary, one after the other',
+        evidence: `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
+      }),
     )
 }
 
@@ -124,14 +120,12 @@ function oldRelease({ spec, binary }: MemberSettings): Finding[] {
   if (found === null) return []
   const cure = `${upgradeCure}; \`evha restart RUNBOOK --binary FILE\` updates the members one after the other`
   return [
-    warns(
-      'binary-old',
-      spec.name,
-      found.problem,
-      found.why,
+    warns('binary-old', spec.name, {
+      what: found.problem,
+      why: found.why,
       cure,
-      `its \`version\`: ${binary.version.slice(0, 80)}`,
-    ),
+      evidence: `its \`version\`: ${binary.version.slice(0, 80)}`,
+    }),
   ]
 }
 
@@ -139,14 +133,12 @@ function oldRelease({ spec, binary }: MemberSettings): Finding[] {
 function loggedKey({ spec, config: { daAddress } }: MemberSettings): Finding[] {
   if (!isPolled(daAddress) || !pollingLogsKey(daAddress)) return []
   return [
-    warns(
-      'da-key-logged',
-      spec.name,
-      `it logs the key in its DA address at each start, because that address has ${pollUser}`,
-      'whoever reads its journal or your log collector can use that key',
-      `evha restart RUNBOOK takes ${pollUser} out; then get a new key, because the logs keep this one`,
-      'da.address has a path or a query',
-    ),
+    warns('da-key-logged', spec.name, {
+      what: `it logs the key in its DA address at each start, because that address has ${pollUser}`,
+      why: 'whoever reads its journal or your log collector can use that key',
+      cure: `evha restart RUNBOOK takes ${pollUser} out; then get a new key, because the logs keep this one`,
+      evidence: 'da.address has a path or a query',
+    }),
   ]
 }
 
@@ -191,14 +183,12 @@ function unprovedBuild(
   if (sha256 === '' || members.every(({ guard }) => guard.silentMs === null)) return []
   if (members.some(({ provedBuilds }) => provedBuilds.includes(sha256))) return []
   return [
-    warns(
-      'build-unproved',
-      spec.name,
-      'evha has not yet tested that the guard can stop this build from signing',
-      "the guard's packet filter depends on how the node uses Raft; if the filter fails, a leader with an outdated store can sign heights twice",
-      'evha restart RUNBOOK; it tests the build on a throwaway cluster',
-      `no member has sha256 ${sha256.slice(0, 12)}… in ${provedDir(spec)}`,
-    ),
+    warns('build-unproved', spec.name, {
+      what: 'evha has not yet tested that the guard can stop this build from signing',
+      why: "the guard's packet filter depends on how the node uses Raft; if the filter fails, a leader with an outdated store can sign heights twice",
+      cure: 'evha restart RUNBOOK; it tests the build on a throwaway cluster',
+      evidence: `no member has sha256 ${sha256.slice(0, 12)}… in ${provedDir(spec)}`,
+    }),
   ]
 }
 
@@ -210,14 +200,12 @@ function otherClocks(members: readonly MemberSettings[], tookMs: number): Findin
     const offMs = upkeep.clockMs - first.upkeep.clockMs
     if (Math.abs(offMs) <= skewMaxMs + tookMs) return []
     return [
-      blocks(
-        'clock-off',
-        spec.name,
-        `its clock is ${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} that of ${first.spec.name}`,
-        'a leader whose clock is behind makes no block, and followers refuse blocks from the future',
-        'let NTP set the clock in small steps: timedatectl set-ntp true',
-        '`date`, run on both hosts at once',
-      ),
+      blocks('clock-off', spec.name, {
+        what: `its clock is ${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} that of ${first.spec.name}`,
+        why: 'a leader whose clock is behind makes no block, and followers refuse blocks from the future',
+        cure: 'let NTP set the clock in small steps: timedatectl set-ntp true',
+        evidence: '`date`, run on both hosts at once',
+      }),
     ]
   })
 }
@@ -241,26 +229,22 @@ function shortTimeouts(
   if (isTooShort(config.raft, rttMs)) {
     const far = distantNodes(links)
     return [
-      warns(
-        'timeouts-too-short',
-        spec.name,
-        `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
-        `leaders step down although nothing has failed, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
+      warns('timeouts-too-short', spec.name, {
+        what: `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
+        why: `leaders step down although nothing has failed, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
         cure,
-        because,
-      ),
+        evidence: because,
+      }),
     ]
   }
   if (!isAuto || leaseMs >= leastTiming.leaseMs) return []
   return [
-    notes(
-      'lease-short',
-      spec.name,
-      `Raft's leader lease is only ${leaseMs} ms`,
-      'a leader exits after a second without network, and loses the transactions that it has just accepted',
+    notes('lease-short', spec.name, {
+      what: `Raft's leader lease is only ${leaseMs} ms`,
+      why: 'a leader exits after a second without network, and loses the transactions that it has just accepted',
       cure,
-      because,
-    ),
+      evidence: because,
+    }),
   ]
 }
 
@@ -278,13 +262,11 @@ function shortLog(member: MemberSettings): Finding[] {
   if (reachMs >= logMinMs) return []
   const wanted = Math.ceil((logMinMs / config.blockTimeMs) * entriesPerBlock)
   return [
-    warns(
-      'trailing-logs-few',
-      spec.name,
-      `its Raft log holds only the last ${duration(reachMs)} of blocks`,
-      'a member that is down for longer cannot catch up from the log, and needs another source for the missing blocks',
-      `\`evha restart RUNBOOK --config raft.trailing_logs=${wanted}\` keeps ${duration(logMinMs)}`,
-      `raft.trailing_logs is ${trailingLogs}, with ${entriesPerBlock} entries a block of ${config.blockTimeMs} ms`,
-    ),
+    warns('trailing-logs-few', spec.name, {
+      what: `its Raft log holds only the last ${duration(reachMs)} of blocks`,
+      why: 'a member that is down for longer cannot catch up from the log, and needs another source for the missing blocks',
+      cure: `\`evha restart RUNBOOK --config raft.trailing_logs=${wanted}\` keeps ${duration(logMinMs)}`,
+      evidence: `raft.trailing_logs is ${trailingLogs}, with ${entriesPerBlock} entries a block of ${config.blockTimeMs} ms`,
+    }),
   ]
 }

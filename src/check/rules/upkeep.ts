@@ -70,14 +70,12 @@ function proposerFindings({ spec, config, publicKey }: MemberSettings, proposer:
     return []
   const { name } = spec
   return [
-    blocks(
-      'key-not-proposer',
-      name,
-      'its key is not the one that signs the chain now',
-      'this member follows and votes, but exits each time it is elected',
-      `copy signer.json and its passphrase from the leader to ${name}, with owner and mode; then: evha restart RUNBOOK`,
-      `the address of its public key is not the proposer ${proposer}`,
-    ),
+    blocks('key-not-proposer', name, {
+      what: 'its key is not the one that signs the chain now',
+      why: 'this member follows and votes, but exits each time it is elected',
+      cure: `copy signer.json and its passphrase from the leader to ${name}, with owner and mode; then: evha restart RUNBOOK`,
+      evidence: `the address of its public key is not the proposer ${proposer}`,
+    }),
   ]
 }
 
@@ -89,14 +87,12 @@ function kmsFindings({ spec, config }: MemberSettings, leader: MemberSettings | 
   if (isSameKmsKey(own, signing)) return []
   const [name, leads] = [spec.name, leader.spec.name]
   return [
-    warns(
-      'kms-key-differs',
-      name,
-      `it uses a different KMS key than ${leads}, which signs the chain now`,
-      'unless both names mean the same key, this member exits each time it is elected',
-      `give ${name} the signer settings of ${leads}; then: evha restart RUNBOOK`,
-      `${key} is ${own}; ${leads} has ${signing || 'a key file'}`,
-    ),
+    warns('kms-key-differs', name, {
+      what: `it uses a different KMS key than ${leads}, which signs the chain now`,
+      why: 'unless both names mean the same key, this member exits each time it is elected',
+      cure: `give ${name} the signer settings of ${leads}; then: evha restart RUNBOOK`,
+      evidence: `${key} is ${own}; ${leads} has ${signing || 'a key file'}`,
+    }),
   ]
 }
 
@@ -108,38 +104,33 @@ function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
   const found: Finding[] = []
   if (damage === 'raft')
     found.push(
-      blocks(
-        'raft-off',
-        name,
-        damageInWords.raft,
-        fence !== 'installed'
-          ? 'at its next start the node would sign blocks alone, beside the cluster'
-          : "the node will not start again, because evha's fence refuses a start without Raft",
+      blocks('raft-off', name, {
+        what: damageInWords.raft,
+        why:
+          fence !== 'installed'
+            ? 'at its next start the node would sign blocks alone, beside the cluster'
+            : "the node will not start again, because evha's fence refuses a start without Raft",
         cure,
-        `raft.enable is false by the flags of ${unit} and its evnode.yaml`,
-      ),
+        evidence: `raft.enable is false by the flags of ${unit} and its evnode.yaml`,
+      }),
     )
   if (damage === 'permit')
     found.push(
-      warns(
-        'permit-missing',
-        name,
-        damageInWords.permit,
-        "the unit may be the single sequencer's, with flags that override the member's settings",
+      warns('permit-missing', name, {
+        what: damageInWords.permit,
+        why: "the unit may be the single sequencer's, with flags that override the member's settings",
         cure,
-        `${unit} has no line AssertPathExists=|…/raft`,
-      ),
+        evidence: `${unit} has no line AssertPathExists=|…/raft`,
+      }),
     )
   if (fence === 'missing')
     found.push({
-      ...warns(
-        'fence-missing',
-        name,
-        'its unit lacks the drop-in that refuses a start without Raft',
-        'if an old evnode.yaml comes back, the node signs blocks alone, beside the cluster',
-        'evha check RUNBOOK --fix',
-        `there is no ${dropIn}`,
-      ),
+      ...warns('fence-missing', name, {
+        what: 'its unit lacks the drop-in that refuses a start without Raft',
+        why: 'if an old evnode.yaml comes back, the node signs blocks alone, beside the cluster',
+        cure: 'evha check RUNBOOK --fix',
+        evidence: `there is no ${dropIn}`,
+      }),
       fix: { commands: [installMemberFence(spec).argv], undo: `rm ${dropIn}; systemctl daemon-reload` },
     })
   return found
@@ -160,50 +151,42 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
   const found: Finding[] = []
   if (restart !== 'always')
     found.push({
-      ...warns(
-        'restart-policy',
-        name,
-        `systemd does not always restart ${unit}`,
-        'a leader exits when it loses the leadership, and expects systemd to restart it',
-        'evha check RUNBOOK --fix',
-        seen(`Restart=${restart || 'no'}`),
-      ),
+      ...warns('restart-policy', name, {
+        what: `systemd does not always restart ${unit}`,
+        why: 'a leader exits when it loses the leadership, and expects systemd to restart it',
+        cure: 'evha check RUNBOOK --fix',
+        evidence: seen(`Restart=${restart || 'no'}`),
+      }),
       fix: setsKey(spec, 'Service', 'Restart', 'always'),
     })
   if (unitFileState === 'disabled')
     found.push({
-      ...warns(
-        'unit-disabled',
-        name,
-        `a reboot does not start ${unit}`,
-        'after the next reboot of its host the member stays down',
-        `systemctl enable ${unit}`,
-        seen('UnitFileState=disabled'),
-      ),
+      ...warns('unit-disabled', name, {
+        what: `a reboot does not start ${unit}`,
+        why: 'after the next reboot of its host the member stays down',
+        cure: `systemctl enable ${unit}`,
+        evidence: seen('UnitFileState=disabled'),
+      }),
       fix: { commands: [enableUnit(unit).argv], undo: `systemctl disable ${unit}` },
     })
   if (limitInterval !== '' && limitInterval !== '0')
     found.push({
-      ...warns(
-        'start-limit',
-        name,
-        `after ${limitBurst} starts within ${limitInterval} systemd leaves ${unit} down`,
-        'members may restart several times while the cluster elects a leader',
-        'evha check RUNBOOK --fix',
-        seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
-      ),
+      ...warns('start-limit', name, {
+        what: `after ${limitBurst} starts within ${limitInterval} systemd leaves ${unit} down`,
+        why: 'members may restart several times while the cluster elects a leader',
+        cure: 'evha check RUNBOOK --fix',
+        evidence: seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
+      }),
       fix: setsKey(spec, 'Unit', 'StartLimitIntervalSec', '0'),
     })
   if (restarts >= restartsMax)
     found.push(
-      warns(
-        'restarted-often',
-        name,
-        `systemd has restarted ${unit} ${restarts} times`,
-        'the member was down each time, and if it led, the chain paused',
-        `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE; when the cause is fixed: systemctl reset-failed ${unit}`,
-        seen(`NRestarts=${restarts}`),
-      ),
+      warns('restarted-often', name, {
+        what: `systemd has restarted ${unit} ${restarts} times`,
+        why: 'the member was down each time, and if it led, the chain paused',
+        cure: `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE; when the cause is fixed: systemctl reset-failed ${unit}`,
+        evidence: seen(`NRestarts=${restarts}`),
+      }),
     )
   return found
 }
@@ -217,14 +200,12 @@ function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace
   if (!(days < roomDaysMin)) return []
   const full = new Date(pace.nowMs + days * dayMs).toISOString().slice(0, 10)
   return [
-    warns(
-      'disk-fills',
-      name,
-      `its disk will be full about ${full}`,
-      'a node that cannot write stops; if that happens to a majority, the chain stops',
-      'give the disk more room',
-      `${sizeInWords(freeBytes)} are free, the data has grown by ${sizeInWords(Math.round(bytesPerDay))} a day`,
-    ),
+    warns('disk-fills', name, {
+      what: `its disk will be full about ${full}`,
+      why: 'a node that cannot write stops; if that happens to a majority, the chain stops',
+      cure: 'give the disk more room',
+      evidence: `${sizeInWords(freeBytes)} are free, the data has grown by ${sizeInWords(Math.round(bytesPerDay))} a day`,
+    }),
   ]
 }
 
@@ -232,13 +213,11 @@ function openRpc({ spec, config, resources }: MemberSettings): Finding[] {
   const { port } = config.rpc
   if (!resources.listening.includes(`*:${port}`)) return []
   return [
-    notes(
-      'rpc-open',
-      spec.name,
-      `its RPC answers on every address of the host, port ${port}`,
-      "anybody who can reach the port can read the chain and the node's state",
-      `limit the port with a firewall; evha itself uses SSH`,
-      `a socket listens on *:${port}`,
-    ),
+    notes('rpc-open', spec.name, {
+      what: `its RPC answers on every address of the host, port ${port}`,
+      why: "anybody who can reach the port can read the chain and the node's state",
+      cure: `limit the port with a firewall; evha itself uses SSH`,
+      evidence: `a socket listens on *:${port}`,
+    }),
   ]
 }

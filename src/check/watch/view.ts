@@ -63,14 +63,12 @@ const isSingle = ({ seats }: Roster) =>
 /** After `recover` the rules of a cluster would tell the operator to stop the only sequencer. */
 function ofSingle(verdict: Verdict, standing: Standing): Verdict {
   const { roster } = verdict
-  const cause = blocks(
-    'no-cluster',
-    everyNode,
-    'a single sequencer runs, and no member of a cluster answers',
-    'no node takes over when the sequencer fails',
-    'evha check RUNBOOK; then: evha migrate RUNBOOK',
-    producingIn(standing, roster).says,
-  )
+  const cause = blocks('no-cluster', everyNode, {
+    what: 'a single sequencer runs, and no member of a cluster answers',
+    why: 'no node takes over when the sequencer fails',
+    cure: 'evha check RUNBOOK; then: evha migrate RUNBOOK',
+    evidence: producingIn(standing, roster).says,
+  })
   const hasRisen = roster.seats.some(({ height, status }) => (height ?? 0) > (status?.height ?? 0))
   const produces = hasRisen || standing.pace.mayRest
   return {

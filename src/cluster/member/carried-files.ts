@@ -57,14 +57,12 @@ export async function carriedFindings(
   const found = carriedPaths(node, host.spec).map(async ({ key, path }) =>
     (await filesAt(context, host, path)).length > 0
       ? []
-      : blocks(
-          'start-files-lost',
-          name,
-          `it could not start without ${path}, which ${key} names`,
-          'the node reads it at every start, and a leader restarts whenever it hands over',
-          `copy ${path} to ${name} from a host that has it, for the node's user`,
-          'there is no file there',
-        ),
+      : blocks('start-files-lost', name, {
+          what: `it could not start without ${path}, which ${key} names`,
+          why: 'the node reads it at every start, and a leader restarts whenever it hands over',
+          cure: `copy ${path} to ${name} from a host that has it, for the node's user`,
+          evidence: 'there is no file there',
+        }),
   )
   return (await Promise.all(found)).flat()
 }

@@ -152,7 +152,7 @@ async function farOnes(context: StepContext, peers: readonly CopyPeer[]): Promis
   const ends = await onEach(hostsOf(peers), (peer) => clientHeadOf(context, peer))
   return peers.filter(({ peer: { spec } }) => {
     const end = ends[spec.name] ?? null
-    const isFar = head === null || end === null || tooFarBehind(context, head - end) !== ''
+    const isFar = head === null || end === null || tooFarBehind(context, head - end) !== null
     if (!isFar)
       context.tell(`${spec.name}: its execution client stands at ${end} of ${head}: nothing to copy`)
     return isFar

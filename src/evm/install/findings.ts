@@ -9,47 +9,39 @@ export function installFindings(plan: ClientPlan): Finding[] {
   const { runs, p2pPort, dataBytes } = running
   const why = `evha installs an execution client there, like that of ${from.spec.name}`
   const found = [
-    notes(
-      'client-to-install',
-      name,
-      `it has no execution client; evha installs ${runs.kind === 'host' ? running.program : runs.image} as ${unit}, with its data in ${dataDir}`,
-      `the client gets the flags and the genesis of the client on ${from.spec.name}, and its own JWT secret and identity`,
-      'nothing to do; execution.dataDir in the runbook names another directory',
-      `nothing listens at ${plan.client.engineUrl}, and there is no ${plan.client.jwtSecretFile}`,
-    ),
+    notes('client-to-install', name, {
+      what: `it has no execution client; evha installs ${runs.kind === 'host' ? running.program : runs.image} as ${unit}, with its data in ${dataDir}`,
+      why: `the client gets the flags and the genesis of the client on ${from.spec.name}, and its own JWT secret and identity`,
+      cure: 'nothing to do; execution.dataDir in the runbook names another directory',
+      evidence: `nothing listens at ${plan.client.engineUrl}, and there is no ${plan.client.jwtSecretFile}`,
+    }),
   ]
   if (runs.kind === 'container' && !plan.hasDocker)
     found.push(
-      blocks(
-        'docker-unusable',
-        name,
-        'Docker does not run there, and the execution client comes in an image',
+      blocks('docker-unusable', name, {
+        what: 'Docker does not run there, and the execution client comes in an image',
         why,
-        'install Docker: apt-get install docker.io',
-        'docker info fails',
-      ),
+        cure: 'install Docker: apt-get install docker.io',
+        evidence: 'docker info fails',
+      }),
     )
   if (plan.isP2pTaken)
     found.push(
-      blocks(
-        'port-taken',
-        name,
-        `the port ${p2pPort} is taken, and the execution client needs it for its peers`,
+      blocks('port-taken', name, {
+        what: `the port ${p2pPort} is taken, and the execution client needs it for its peers`,
         why,
-        `free the port, or install a client there yourself; ss -ltnp 'sport = :${p2pPort}' shows who has it`,
-        '/proc/net/tcp',
-      ),
+        cure: `free the port, or install a client there yourself; ss -ltnp 'sport = :${p2pPort}' shows who has it`,
+        evidence: '/proc/net/tcp',
+      }),
     )
   if (freeBytes < dataBytes)
     found.push(
-      warns(
-        'client-disk-low',
-        name,
-        `${sizeInWords(freeBytes)} are free for ${dataDir}, and the client of ${from.spec.name} has ${sizeInWords(dataBytes)}`,
-        'if its disk is full, the client stops, and its node too',
-        'make room, or name another directory in the runbook: nodes[].execution.dataDir',
-        `df -P ${dataDir}`,
-      ),
+      warns('client-disk-low', name, {
+        what: `${sizeInWords(freeBytes)} are free for ${dataDir}, and the client of ${from.spec.name} has ${sizeInWords(dataBytes)}`,
+        why: 'if its disk is full, the client stops, and its node too',
+        cure: 'make room, or name another directory in the runbook: nodes[].execution.dataDir',
+        evidence: `df -P ${dataDir}`,
+      }),
     )
   return found
 }

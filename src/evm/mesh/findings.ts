@@ -72,24 +72,29 @@ function lasting(
   const why = 'a client passes transactions only to its peers'
   return [
     ...distinct(gaps).map(({ host, cause, cure }) =>
-      levelOf(context)('mesh-obstacle', host, cause, loss, cure, evidence),
+      levelOf(context)('mesh-obstacle', host, { what: cause, why: loss, cure, evidence }),
     ),
     ...all
       .filter((one) => one.silent === '' && one.settings === null && notKeptBy(one, all).length > 0)
       .map((one) => byHand(one, all))
       .map(({ host, cause, cure }) =>
-        warns(
-          'mesh-not-kept',
-          host,
-          cause,
-          `it gets no transactions until a peer dials it, for up to ${redialMs / 1_000} s`,
+        warns('mesh-not-kept', host, {
+          what: cause,
+          why: `it gets no transactions until a peer dials it, for up to ${redialMs / 1_000} s`,
           cure,
           evidence,
-        ),
+        }),
       ),
     ...(strangers === null
       ? []
-      : [notes('mesh-strangers', context.source.spec.name, strangers.what, why, strangers.cure, evidence)]),
+      : [
+          notes('mesh-strangers', context.source.spec.name, {
+            what: strangers.what,
+            why,
+            cure: strangers.cure,
+            evidence,
+          }),
+        ]),
   ]
 }
 
@@ -119,22 +124,18 @@ function mendable(
   const cure = 'evha check RUNBOOK --fix'
   const finding =
     missed.length > 0
-      ? levelOf(context)(
-          'mesh-gap',
-          name,
-          `its execution client is not connected to the client of ${namesOf(missed)}`,
-          loss,
-          `${cure}; if they stay apart for a minute, open TCP ${missed.map(portOf).join(', ')} for ${one.host.spec.address}`,
+      ? levelOf(context)('mesh-gap', name, {
+          what: `its execution client is not connected to the client of ${namesOf(missed)}`,
+          why: loss,
+          cure: `${cure}; if they stay apart for a minute, open TCP ${missed.map(portOf).join(', ')} for ${one.host.spec.address}`,
           evidence,
-        )
-      : warns(
-          'mesh-not-kept',
-          name,
-          `the ${rethFiles.settings} of its execution client does not name the client of ${namesOf(unkept)}`,
-          'after a restart the client does not dial them, and misses their transactions',
+        })
+      : warns('mesh-not-kept', name, {
+          what: `the ${rethFiles.settings} of its execution client does not name the client of ${namesOf(unkept)}`,
+          why: 'after a restart the client does not dial them, and misses their transactions',
           cure,
           evidence,
-        )
+        })
   return [{ ...finding, fix }]
 }
 

@@ -32,14 +32,12 @@ export async function containerFindings(
   const writes = all('writes').filter((path) => [spec.paths.evha, spec.paths.run].includes(path))
   const isCurrent = value('launcher') === hash('sha256', launcherText())
   const exposed = (cure: string, evidence: string) =>
-    warns(
-      'container-exposed',
-      spec.name,
-      `its container can write ${spec.paths.evha}`,
-      "the host's root runs scripts from there, so a fault of the node would reach the whole host",
+    warns('container-exposed', spec.name, {
+      what: `its container can write ${spec.paths.evha}`,
+      why: "the host's root runs scripts from there, so a fault of the node would reach the whole host",
       cure,
       evidence,
-    )
+    })
   const lost = all('lost').map((name) => lostContainer(spec, name))
   if (value('unconfined') !== '')
     return [
@@ -60,26 +58,22 @@ export async function containerFindings(
 }
 
 const lostContainer = ({ name }: NodeSpec, container: string): Finding => ({
-  ...blocks(
-    'container-left',
-    name,
-    `the container ${container} still runs beside the member`,
-    "evha left that node behind; while it drives the member's execution client, a stopped member cannot rejoin",
-    fix,
-    `docker ps lists ${container}, and no unit manages it`,
-  ),
+  ...blocks('container-left', name, {
+    what: `the container ${container} still runs beside the member`,
+    why: "evha left that node behind; while it drives the member's execution client, a stopped member cannot rejoin",
+    cure: fix,
+    evidence: `docker ps lists ${container}, and no unit manages it`,
+  }),
   fix: { commands: [['docker', 'kill', container]], undo: 'true' },
 })
 
 const oldLauncher = (spec: NodeSpec): Finding => ({
-  ...warns(
-    'launcher-old',
-    spec.name,
-    `${spec.binary} is the launcher of another version of evha`,
-    'it may lack the fixes of this version',
-    fix,
-    'its sha256 differs',
-  ),
+  ...warns('launcher-old', spec.name, {
+    what: `${spec.binary} is the launcher of another version of evha`,
+    why: 'it may lack the fixes of this version',
+    cure: fix,
+    evidence: 'its sha256 differs',
+  }),
   fix: { commands: [newLauncher(spec)], undo: quoteAll(['mv', `${spec.binary}.before-fix`, spec.binary]) },
 })
 

@@ -49,12 +49,10 @@ export const unsavedFindings = (host: string, unsaved = ''): Finding[] =>
   unsaved === ''
     ? []
     : [
-        warns(
-          'firewall-unsaved',
-          host,
-          'its firewall has rules that a reboot would remove',
-          'a member whose ports are closed after a reboot stays out of the cluster',
-          `on ${host}: firewall-cmd --runtime-to-permanent`,
-          `firewall-cmd lists these only without --permanent: ${unsaved.slice(0, 400)}`,
-        ),
+        warns('firewall-unsaved', host, {
+          what: 'its firewall has rules that a reboot would remove',
+          why: 'a member whose ports are closed after a reboot stays out of the cluster',
+          cure: `on ${host}: firewall-cmd --runtime-to-permanent`,
+          evidence: `firewall-cmd lists these only without --permanent: ${unsaved.slice(0, 400)}`,
+        }),
       ]

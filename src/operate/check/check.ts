@@ -66,14 +66,12 @@ export async function afterCheck<T>(
 
 const hookFindings = (runbook: LoadedRunbook): Finding[] =>
   unusableHooks(runbook).map((sentence) =>
-    blocks(
-      'hook-unusable',
-      'this workstation',
-      sentence,
-      'evha checks that every hook can run before it begins',
-      'fix the path under `hooks` in the runbook, or make the file executable: chmod +x FILE',
-      `hooks of ${runbook.path}`,
-    ),
+    blocks('hook-unusable', 'this workstation', {
+      what: sentence,
+      why: 'evha checks that every hook can run before it begins',
+      cure: 'fix the path under `hooks` in the runbook, or make the file executable: chmod +x FILE',
+      evidence: `hooks of ${runbook.path}`,
+    }),
   )
 
 export async function preflight(context: StepContext, stateDir?: string): Promise<Preflight> {
@@ -298,13 +296,11 @@ async function whyNoLogin({ spec, remote }: Host): Promise<Finding | null> {
     rethrowUnless(thrown)
     const { host: to, port, user } = spec.ssh
     const login = `a login as ${user ?? 'the user of your ssh configuration'} to ${to}${port === undefined ? '' : `, port ${port}`}`
-    return blocks(
-      'login-failed',
-      spec.name,
-      thrown.message,
-      'evha must log in to every host',
-      thrown.hint,
-      login,
-    )
+    return blocks('login-failed', spec.name, {
+      what: thrown.message,
+      why: 'evha must log in to every host',
+      cure: thrown.hint,
+      evidence: login,
+    })
   }
 }

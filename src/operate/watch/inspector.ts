@@ -215,11 +215,9 @@ export class Inspector {
 }
 
 const withoutSudo = (host: string): Finding =>
-  warns(
-    'no-sudo',
-    host,
-    'the login has no sudo, so evha sees only its unit and its RPC',
-    'its vote, its disks, its settings and its access to DA are unknown',
-    'give the login sudo, or type `evha check RUNBOOK` from time to time with one that has it',
-    'sudo refused a command',
-  )
+  warns('no-sudo', host, {
+    what: 'the login has no sudo, so evha sees only its unit and its RPC',
+    why: 'its vote, its disks, its settings and its access to DA are unknown',
+    cure: 'give the login sudo, or type `evha check RUNBOOK` from time to time with one that has it',
+    evidence: 'sudo refused a command',
+  })

@@ -218,7 +218,7 @@ export class Engine {
     const isAbort = this.#requests.wantsAbort || view.context.returnCause === 'operator'
     const mayLack = ({ spec: { name } }: Host) =>
       (withoutLost === 'any' || (withoutLost === 'peers' && name !== runbook.source.name)) &&
-      ((isAbort && !procedure.hasRollback) || this.#named.includes(name))
+      ((isAbort && !procedure.hasRollback) || this.#hostsNamedLost.includes(name))
     const spared = this.#hosts.filter(mayLack)
     const silent = await silentAmong(spared)
     // A host may answer and yet fail every step, as with a broken disk.
@@ -246,7 +246,7 @@ export class Engine {
     const { gate } = view
     if (gate !== null && this.#gaveUp !== null) return { why: 'failed', failure: this.#gaveUp }
     const asks = gate !== null && view.context.evidence[gate] !== undefined && view.context.failure === null
-    // The chain does not wait for that.
+    // Inspecting takes time, so skip it while the chain is down.
     const mayInspect = !view.tags.has('chain-stopped') && view.phase !== 'window'
     if (mayInspect && (asks || !hasInspected(this.#run.journal.records))) await this.noteIncidents()
     return asks ? this.#gates.ask(this.#atGate(view, gate)) : this.#work(view, view.work as string)
@@ -270,7 +270,7 @@ export class Engine {
   /** One try at the state's step: intent on the disk, effect, verify, outcome on the disk. */
   async #work(view: StateView, name: string): Promise<Stop | null> {
     const startedMs = this.#clock.now()
-    const held = await this.#held(view)
+    const held = await this.#stopUnlessLeaseHeld(view)
     if (held !== null) return held
     const window = this.#window.signalIn(view, this.#options.stopNow)
     const asked = this.#requests.watch(view, this.#canAbort, ['abort'])
@@ -289,7 +289,7 @@ export class Engine {
     if (lost !== null) return { why: 'lost', failure: lost }
     if (ended.kind === 'failed') {
       const isPreempted = [asked.signal, ...gone].some(({ aborted }) => aborted)
-      return this.#broken(view, name, ended.failure, { isSpent: window.spent(), isPreempted })
+      return this.#afterFailedTry(view, name, ended.failure, { isSpent: window.spent(), isPreempted })
     }
     const { journal } = this.#run
     const wasLeftOut = this.#stepIn(view).withoutLost !== undefined && leftOutIn(journal.records) !== null
@@ -319,7 +319,7 @@ export class Engine {
   }
 
   /** A try that was ended from outside is no failure of its step. */
-  async #broken(
+  async #afterFailedTry(
     view: StateView,
     name: string,
     failure: Failure,
@@ -338,7 +338,7 @@ export class Engine {
   }
 
   /** Makes sure that this process holds the run before the step begins; returns why it stops otherwise. */
-  async #held(view: StateView): Promise<Stop | null> {
+  async #stopUnlessLeaseHeld(view: StateView): Promise<Stop | null> {
     try {
       await this.#runLease.before(view, this.#options.stopNow)
       const { lost } = this.#runLease
@@ -376,12 +376,12 @@ export class Engine {
   /** The run waits for no host that it does without. */
   get #awaitedHosts(): Host[] {
     if (this.#abortsCluster) return []
-    const lost = [...this.#lost, ...this.#named]
+    const lost = [...this.#lost, ...this.#hostsNamedLost]
     return this.#hosts.filter(({ spec }) => !lost.includes(spec.name))
   }
 
   /** The hosts that the operator has named as lost, by flag or at a gate. */
-  get #named(): string[] {
+  get #hostsNamedLost(): string[] {
     return [
       ...(this.#options.lost ?? []),
       ...(this.#run.procedure.lost?.(this.state.view.context.facts) ?? []),

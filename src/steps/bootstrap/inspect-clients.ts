@@ -48,27 +48,23 @@ function notFresh({ host, client, head }: ExecutionInspection): RawFinding[] {
   const found: RawFinding[] = []
   if (client.jwtSecretFile === '')
     found.push(
-      blocks(
-        'client-secret',
-        host,
-        'the runbook names no JWT file for its execution client',
-        'the node talks to its client over the Engine API, with a token made from this secret',
-        'write execution.jwtSecretFile, for all nodes or for each',
-        'no execution.jwtSecretFile in the runbook',
-      ),
+      blocks('client-secret', host, {
+        what: 'the runbook names no JWT file for its execution client',
+        why: 'the node talks to its client over the Engine API, with a token made from this secret',
+        cure: 'write execution.jwtSecretFile, for all nodes or for each',
+        evidence: 'no execution.jwtSecretFile in the runbook',
+      }),
     )
   if (head.kind === 'ok' && head.value !== 0)
     found.push(
       whereIdle(
         'make sure that nobody needs it; then stop it, empty its data directory, initialize it with the genesis file and start it',
-        blocks(
-          'client-has-chain',
-          host,
-          `its execution client at ${url} is at block ${head.value}, so it belongs to another chain`,
-          'a new chain begins at the genesis of its clients; evha removes no data',
-          'name another client for this node in the runbook: nodes[].execution.ethUrl',
-          `eth_blockNumber of ${url}: ${head.value}`,
-        ),
+        blocks('client-has-chain', host, {
+          what: `its execution client at ${url} is at block ${head.value}, so it belongs to another chain`,
+          why: 'a new chain begins at the genesis of its clients; evha removes no data',
+          cure: 'name another client for this node in the runbook: nodes[].execution.ethUrl',
+          evidence: `eth_blockNumber of ${url}: ${head.value}`,
+        }),
       ),
     )
   return found

@@ -115,14 +115,12 @@ function contained(nodes: readonly Host[]): RawFinding[] {
   const one = nodes.find(({ spec }) => spec.runs === 'compose')
   if (one === undefined) return []
   return [
-    blocks(
-      'bootstrap-in-container',
-      one.spec.name,
-      'evha cannot start a new chain in containers yet',
-      'its node would need an image and a Compose file',
-      "take `runs: compose` out of the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with `evha migrate`",
-      'the runbook has runs: compose',
-    ),
+    blocks('bootstrap-in-container', one.spec.name, {
+      what: 'evha cannot start a new chain in containers yet',
+      why: 'its node would need an image and a Compose file',
+      cure: "take `runs: compose` out of the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with `evha migrate`",
+      evidence: 'the runbook has runs: compose',
+    }),
   ]
 }
 
@@ -131,14 +129,12 @@ function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRun
   if (host !== here.host) return binaryFindings(spec, survey, here.survey, runbook)
   if (survey.binarySha256 !== '') return versionFindings(spec, survey)
   return [
-    blocks(
-      'binary-missing',
-      spec.name,
-      `${spec.binary} is missing`,
-      'evha runs that binary to create the key and the genesis',
-      `copy the node's binary there${runbook.copy.binary ? '; evha copies it to the others' : ''}`,
-      `there is no file ${spec.binary}`,
-    ),
+    blocks('binary-missing', spec.name, {
+      what: `${spec.binary} is missing`,
+      why: 'evha runs that binary to create the key and the genesis',
+      cure: `copy the node's binary there${runbook.copy.binary ? '; evha copies it to the others' : ''}`,
+      evidence: `there is no file ${spec.binary}`,
+    }),
   ]
 }
 
@@ -149,13 +145,11 @@ function somePassphrases(seen: readonly BareHost[]): RawFinding[] {
   return seen
     .filter(({ survey }) => !survey.passphraseThere)
     .map(({ host: { spec } }) =>
-      blocks(
-        'passphrase-missing',
-        spec.name,
-        `the passphrase file ${spec.passphraseFile} is missing or empty, but ${first.host.spec.name} has one`,
-        'all nodes sign with the same key, and need its passphrase',
-        `copy the file from ${first.host.spec.name}, mode 0600; evha makes a passphrase only if no host has one`,
-        `test -s ${spec.passphraseFile} fails`,
-      ),
+      blocks('passphrase-missing', spec.name, {
+        what: `the passphrase file ${spec.passphraseFile} is missing or empty, but ${first.host.spec.name} has one`,
+        why: 'all nodes sign with the same key, and need its passphrase',
+        cure: `copy the file from ${first.host.spec.name}, mode 0600; evha makes a passphrase only if no host has one`,
+        evidence: `test -s ${spec.passphraseFile} fails`,
+      }),
     )
 }

@@ -40,27 +40,28 @@ const replayMaxMs = 60_000
 /** How many of its newest blocks a client gives up when its node asks for it (node.md: ev-reth). */
 const takenBackMax = 2
 
-/** What is wrong with a client whose node starts at block `to`; null when its node can fix the rest, and has not tried that in vain. */
-export function ofClient(
-  look: ClientInspection,
-  to: number,
+/** What is wrong with a client whose node starts at block `nodeHeight`; null when its node can fix the rest, and has not tried that in vain. */
+export function diagnoseClient(
+  inspection: ClientInspection,
+  nodeHeight: number,
   msPerBlock: number,
   hasRefused: boolean,
 ): ClientDiagnosis | null {
-  const { silent, height, differsAt } = look
-  if (look.hasFailedCopy)
+  const { silent, height, differsAt } = inspection
+  if (inspection.hasFailedCopy)
     return { says: 'its execution client crashes on the data that was copied to it', need: 'fromStart' }
-  if (look.damaged) return { says: `its execution client has lost ${look.damaged}`, need: 'fromStart' }
-  if (look.isEmptied) return { says: 'its execution client has lost its data', need: 'fromStart' }
+  if (inspection.damaged)
+    return { says: `its execution client has lost ${inspection.damaged}`, need: 'fromStart' }
+  if (inspection.isEmptied) return { says: 'its execution client has lost its data', need: 'fromStart' }
   if (silent !== '' || height === null) return { says: `its execution client ${silent}`, need: 'start' }
-  if (look.isMissing) return { says: 'it has no execution client, and evha installs one', need: 'lead' }
+  if (inspection.isMissing) return { says: 'it has no execution client, and evha installs one', need: 'lead' }
   if (differsAt !== null && (hasRefused || height - differsAt >= takenBackMax))
     return {
       says: `block ${differsAt} of its execution client differs from that of the other nodes`,
       need: 'fromStart',
     }
-  const lacks = to - height
-  if (lacks * msPerBlock <= replayMaxMs && !look.cannotReplay) return null
+  const lacks = nodeHeight - height
+  if (lacks * msPerBlock <= replayMaxMs && !inspection.cannotReplay) return null
   return {
     says:
       height === 0

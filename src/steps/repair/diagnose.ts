@@ -10,7 +10,7 @@ import {
   tooFarBack,
 } from '../../evnode/log/errors.ts'
 import type { UnitState } from '../../host/systemd/systemd.ts'
-import { type ClientDiagnosis, type ClientInspection, ofClient } from './client-diagnosis.ts'
+import { type ClientDiagnosis, type ClientInspection, diagnoseClient } from './client-diagnosis.ts'
 import type { Diagnosis } from './facts.ts'
 
 /** A member that is out, by its host and the other members. */
@@ -66,7 +66,7 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
   const hasRefused = notReplaced.test(look.words) || storeIsOther(look.words)
   const client =
-    ofClient(look.client, to, others.replayMsPerBlock, hasRefused) ??
+    diagnoseClient(look.client, to, others.replayMsPerBlock, hasRefused) ??
     (look.isHalfLed ? brokenOff : payloadRefused.test(look.words) ? rejecting : null)
   const replays = Math.max(0, to - (look.client.height ?? to))
   if (client === null) return node === null ? null : { ...node, replays }

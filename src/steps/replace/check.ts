@@ -108,13 +108,11 @@ async function inspectNew(
     return found
   return [
     ...found,
-    blocks(
-      'passphrase-missing',
-      spec.name,
-      `the passphrase file ${path} is missing`,
-      'all nodes sign with one key, and need its passphrase',
-      `copy the passphrase file of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
-      `test -e ${path} fails`,
-    ),
+    blocks('passphrase-missing', spec.name, {
+      what: `the passphrase file ${path} is missing`,
+      why: 'all nodes sign with one key, and need its passphrase',
+      cure: `copy the passphrase file of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
+      evidence: `test -e ${path} fails`,
+    }),
   ]
 }

@@ -16,13 +16,11 @@ export function closedRpc(
   return peers
     .filter(({ spec }) => isLocalhost(spec.rpc.host))
     .map(({ spec }) =>
-      warns(
-        'rpc-loopback',
-        spec.name,
-        `its RPC would answer on loopback only, but that of ${source.spec.name} answers on ${config.rpcListen}`,
-        'no balancer or monitor on another host could reach this member',
-        `write below ${spec.name} in the runbook: rpc: "${hostPort(spec.address, spec.rpc.port)}"`,
-        `by the runbook its rpc is ${hostPort(spec.rpc.host, spec.rpc.port)}`,
-      ),
+      warns('rpc-loopback', spec.name, {
+        what: `its RPC would answer on loopback only, but that of ${source.spec.name} answers on ${config.rpcListen}`,
+        why: 'no balancer or monitor on another host could reach this member',
+        cure: `write below ${spec.name} in the runbook: rpc: "${hostPort(spec.address, spec.rpc.port)}"`,
+        evidence: `by the runbook its rpc is ${hostPort(spec.rpc.host, spec.rpc.port)}`,
+      }),
     )
 }

@@ -48,14 +48,12 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
   }))
   const talkers = talkersInWords(direct, members)
   const { name } = node.host.spec
-  const listed = notes(
-    'others-connected',
-    name,
-    'others are connected to it',
-    `they lose their connection at the cutover, and know no member but ${name}`,
-    'give them the addresses of the other members too, after the migration',
-    talkers.join('; '),
-  )
+  const listed = notes('others-connected', name, {
+    what: 'others are connected to it',
+    why: `they lose their connection at the cutover, and know no member but ${name}`,
+    cure: 'give them the addresses of the other members too, after the migration',
+    evidence: talkers.join('; '),
+  })
   const found = (await warningsOf(context, node, ports)).map((one) => unlessChosen(context, one))
   return [...found, ...(talkers.length === 0 ? [] : [listed])]
 }
@@ -121,14 +119,12 @@ function withoutRoute({ spec }: Host, ports: Ports): Finding {
   const port = likeliestPort(intakes) ?? 'PORT'
   const quiet =
     intakes.length === 0 ? 'evha found no port of the application' : 'nobody is connected there now'
-  return warns(
-    'no-proxy',
-    spec.name,
-    `transactions sent to ${places.join(' or ') || spec.name} are included only while ${spec.name} leads`,
-    `any member of a cluster may lead; ${staysThere}`,
-    `let a proxy follow the leader, and point the clients at it; write into the runbook: traffic: { port: ${port}, proxies: [{ name: proxy-1, ssh: root@HOST }] }`,
-    `the runbook has no traffic.proxies; ${ports === null ? 'its ports could not be read' : talkers.join('; ') || quiet}`,
-  )
+  return warns('no-proxy', spec.name, {
+    what: `transactions sent to ${places.join(' or ') || spec.name} are included only while ${spec.name} leads`,
+    why: `any member of a cluster may lead; ${staysThere}`,
+    cure: `let a proxy follow the leader, and point the clients at it; write into the runbook: traffic: { port: ${port}, proxies: [{ name: proxy-1, ssh: root@HOST }] }`,
+    evidence: `the runbook has no traffic.proxies; ${ports === null ? 'its ports could not be read' : talkers.join('; ') || quiet}`,
+  })
 }
 
 /** Who is connected to these ports, except the host itself and the proxies, in words; '' for nobody. */
@@ -159,16 +155,14 @@ async function directWallets(context: NodesContext, host: Host): Promise<Finding
   )
   if (direct === '') return []
   return [
-    warns(
-      'client-asked-directly',
-      name,
-      `the execution client of ${name} is asked directly, by ${direct}`,
-      `while ${name} leads a cluster a reorg may undo a receipt that they got, and they lose service when its host fails`,
-      route?.forWallets
+    warns('client-asked-directly', name, {
+      what: `the execution client of ${name} is asked directly, by ${direct}`,
+      why: `while ${name} leads a cluster a reorg may undo a receipt that they got, and they lose service when its host fails`,
+      cure: route?.forWallets
         ? `point them at port ${route.listen.port} of ${route.proxies.join(' or ')}`
         : 'point them at a proxy; write into the runbook: traffic: { port: 8545, proxies: [{ name: proxy-1, ssh: root@HOST }] }',
-      'the connections to its JSON-RPC and its WebSocket',
-    ),
+      evidence: 'the connections to its JSON-RPC and its WebSocket',
+    }),
   ]
 }
 
@@ -183,13 +177,11 @@ async function bypassing(
   const direct = await strangersAt(context, host, intakes)
   if (direct === '') return []
   return [
-    warns(
-      'proxy-bypassed',
-      name,
-      `transactions sent to ${intakes.map((one) => portInWords(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
-      `only a proxy holds requests and follows the leader; ${staysThere}`,
-      `point these clients at port ${route.listen.port} of ${route.proxies.join(' or ')}`,
-      `connected to port ${route.port}: ${direct}`,
-    ),
+    warns('proxy-bypassed', name, {
+      what: `transactions sent to ${intakes.map((one) => portInWords(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
+      why: `only a proxy holds requests and follows the leader; ${staysThere}`,
+      cure: `point these clients at port ${route.listen.port} of ${route.proxies.join(' or ')}`,
+      evidence: `connected to port ${route.port}: ${direct}`,
+    }),
   ]
 }

@@ -72,15 +72,14 @@ export function paceFindings(
   if (everyMs === null || !isSlower(blockTimeMs, everyMs)) return []
   const by = raft.waiveSlowerBlocks
   return [
-    (by === undefined ? blocks : warns)(
-      'blocks-slower',
-      everyNode,
-      `the cluster would make about ${rateInWords(everyMs)} blocks a second, and the sequencer makes ${rateInWords(blockTimeMs)}`,
-      'each block waits three times for the network and the disks of a majority',
-      by === undefined
-        ? 'use hosts that are closer together, or faster disks; or accept this, and write your name into the runbook: raft.waiveSlowerBlocks'
-        : `nothing: ${by} has accepted this`,
-      seen,
-    ),
+    (by === undefined ? blocks : warns)('blocks-slower', everyNode, {
+      what: `the cluster would make about ${rateInWords(everyMs)} blocks a second, and the sequencer makes ${rateInWords(blockTimeMs)}`,
+      why: 'each block waits three times for the network and the disks of a majority',
+      cure:
+        by === undefined
+          ? 'use hosts that are closer together, or faster disks; or accept this, and write your name into the runbook: raft.waiveSlowerBlocks'
+          : `nothing: ${by} has accepted this`,
+      evidence: seen,
+    }),
   ]
 }

@@ -40,14 +40,12 @@ export async function memberFindings(context: NodesContext, host: Host, live: Un
   }
   const sandbox = sandboxProblems(parseUnit(raftUnit(live, { home, binary }).text), needs).map(
     ({ problem, why, cure }) =>
-      blocks(
-        'unit-sandbox',
-        spec.name,
-        problem,
+      blocks('unit-sandbox', spec.name, {
+        what: problem,
         why,
-        `${cure}, in the unit on ${source.spec.name}; then: systemctl daemon-reload`,
-        `systemctl cat ${source.spec.unit}`,
-      ),
+        cure: `${cure}, in the unit on ${source.spec.name}; then: systemctl daemon-reload`,
+        evidence: `systemctl cat ${source.spec.unit}`,
+      }),
   )
   const secrets = host === source ? [] : [...read, ...environmentFiles(live).map(({ path }) => path)]
   return [
@@ -62,26 +60,22 @@ const ownLabels = /^(com\.docker\.|org\.opencontainers\.|org\.label-schema\.|des
 export function surroundingFindings(host: string, printed: string): Finding[] {
   const all = everyLabelled(printed)
   const found = all('volatile').map((path) =>
-    warns(
-      'secret-volatile',
-      host,
-      `${path} would be on a tmpfs, so a reboot would remove evha's copy`,
-      'after that the member does not start, unless something writes the file again',
-      'let your secrets agent write it on this host too; or name a path on a disk for this node in the runbook, such as passphraseFile',
-      'its directory is on a tmpfs, and the file is not there yet',
-    ),
+    warns('secret-volatile', host, {
+      what: `${path} would be on a tmpfs, so a reboot would remove evha's copy`,
+      why: 'after that the member does not start, unless something writes the file again',
+      cure: 'let your secrets agent write it on this host too; or name a path on a disk for this node in the runbook, such as passphraseFile',
+      evidence: 'its directory is on a tmpfs, and the file is not there yet',
+    }),
   )
   const labels = all('label').filter((name) => !ownLabels.test(name))
   if (labels.length > 0)
     found.push(
-      warns(
-        'labels-lost',
-        host,
-        `its container has labels that no member gets: ${labels.slice(0, 4).join(', ')}${labels.length > 4 ? ', …' : ''}`,
-        'a program that finds the sequencer by its labels, as Traefik does, loses it at the cutover',
-        "give that program a fixed address: evha's proxy for transactions (docs/users.md), or the service's name for the rest",
-        'docker inspect',
-      ),
+      warns('labels-lost', host, {
+        what: `its container has labels that no member gets: ${labels.slice(0, 4).join(', ')}${labels.length > 4 ? ', …' : ''}`,
+        why: 'a program that finds the sequencer by its labels, as Traefik does, loses it at the cutover',
+        cure: "give that program a fixed address: evha's proxy for transactions (docs/users.md), or the service's name for the rest",
+        evidence: 'docker inspect',
+      }),
     )
   return [...found, ...unsavedFindings(host, all('unsaved')[0]), ...closedPortFindings(host, all)]
 }
@@ -114,13 +108,11 @@ function closedPortFindings(host: string, all: (label: string) => readonly strin
   // A rule for a whole network, an interface or a zone may cover them.
   const level = isUfw && !rules.some((rule) => rule.startsWith('Anywhere')) ? blocks : warns
   return [
-    level(
-      'ports-only-by-docker',
-      host,
-      `its firewall has no rule for the published ports ${closed.join(', ')}`,
-      "Docker's published ports bypass the firewall, but a member's ports do not, so the cutover would close them",
+    level('ports-only-by-docker', host, {
+      what: `its firewall has no rule for the published ports ${closed.join(', ')}`,
+      why: "Docker's published ports bypass the firewall, but a member's ports do not, so the cutover would close them",
       cure,
-      isUfw ? 'ufw status verbose' : 'firewall-cmd --list-ports',
-    ),
+      evidence: isUfw ? 'ufw status verbose' : 'firewall-cmd --list-ports',
+    }),
   ]
 }

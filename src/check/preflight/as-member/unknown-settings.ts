@@ -27,14 +27,12 @@ export async function unknownSettings(
     ([key, kind]) => `${/^[\w.]+$/.test(key) ? key : JSON.stringify(key)}: ${kind}`,
   )
   return [
-    blocks(
-      'setting-unknown',
-      name,
-      `evha does not know what ${keys.join(', ')} ${keys.length === 1 ? 'is' : 'are'}`,
-      'a member would lack a file that such a setting names, or would use an address of the sequencer',
-      `say what each is: plain, secret, endpoint, path (evha copies it to the members) or ownAddress (each member gets its own). Check these guesses, and write into the runbook: settings: { ${entries.join(', ')} }`,
-      `${keys.length === 1 ? 'its value is' : 'their values are'} not the default, by the help and the \`init\` of ${binary}`,
-    ),
+    blocks('setting-unknown', name, {
+      what: `evha does not know what ${keys.join(', ')} ${keys.length === 1 ? 'is' : 'are'}`,
+      why: 'a member would lack a file that such a setting names, or would use an address of the sequencer',
+      cure: `say what each is: plain, secret, endpoint, path (evha copies it to the members) or ownAddress (each member gets its own). Check these guesses, and write into the runbook: settings: { ${entries.join(', ')} }`,
+      evidence: `${keys.length === 1 ? 'its value is' : 'their values are'} not the default, by the help and the \`init\` of ${binary}`,
+    }),
   ]
 }
 

@@ -84,14 +84,12 @@ export async function writableEnvironment(
   const found = trustedBy(unit, host).map(async ({ path, namedBy }) => {
     const writable = writableIn(await runOk(context, host, inspectOwners(path)))
     if (writable === null) return []
-    return blocks(
-      'environment-writable',
-      host.spec.name,
-      `somebody other than root can write ${path}, which ${namedBy} in ${host.spec.unit} names`,
-      "evha's fence and guard run as root with the unit's variables, so that user could become root",
-      `let only root write it and the directories above it. Or copy it to such a place, as /etc/default, name the copy in ${namedBy}, and type: systemctl daemon-reload`,
-      writable,
-    )
+    return blocks('environment-writable', host.spec.name, {
+      what: `somebody other than root can write ${path}, which ${namedBy} in ${host.spec.unit} names`,
+      why: "evha's fence and guard run as root with the unit's variables, so that user could become root",
+      cure: `let only root write it and the directories above it. Or copy it to such a place, as /etc/default, name the copy in ${namedBy}, and type: systemctl daemon-reload`,
+      evidence: writable,
+    })
   })
   return (await Promise.all(found)).flat()
 }

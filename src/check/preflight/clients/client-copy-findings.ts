@@ -85,14 +85,12 @@ export function restFindings({ spec }: Host, dir: string, rest: DirectoryState):
   const unusable = whyNotCopied(dir, rest)
   if (unusable === null) return []
   return [
-    blocks(
-      'client-copy-unusable',
-      spec.name,
-      unusable.why,
-      'a client with an incomplete database computes a different state, or does not start',
-      `mount a snapshot of the client's data at ${dir}, or put a copy there that you made while the client was stopped; name it in the runbook: execution.copyFrom`,
-      `the files in ${dir}, and what the processes of ${spec.name} have open`,
-    ),
+    blocks('client-copy-unusable', spec.name, {
+      what: unusable.why,
+      why: 'a client with an incomplete database computes a different state, or does not start',
+      cure: `mount a snapshot of the client's data at ${dir}, or put a copy there that you made while the client was stopped; name it in the runbook: execution.copyFrom`,
+      evidence: `the files in ${dir}, and what the processes of ${spec.name} have open`,
+    }),
   ]
 }
 
@@ -105,39 +103,33 @@ export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, byte
   const found: RawFinding[] = []
   if (place.load !== 'loaded')
     found.push(
-      blocks(
-        'client-unit-missing',
-        name,
-        `the runbook says that ${unit} runs its execution client, but there is no such unit`,
-        'evha stops this unit while it puts the copied data in place, and then starts it again',
-        'correct it in the runbook: nodes[].execution.unit',
-        `systemctl show ${unit}: LoadState is ${place.load || 'not told'}`,
-      ),
+      blocks('client-unit-missing', name, {
+        what: `the runbook says that ${unit} runs its execution client, but there is no such unit`,
+        why: 'evha stops this unit while it puts the copied data in place, and then starts it again',
+        cure: 'correct it in the runbook: nodes[].execution.unit',
+        evidence: `systemctl show ${unit}: LoadState is ${place.load || 'not told'}`,
+      }),
     )
   if (place.freeBytes > 0 && place.freeBytes < bytes * roomShare)
     found.push(
       whereIdle(
         `make room: df -h ${dataDir}; or stop ${unit} and remove the client's data there`,
-        blocks(
-          'client-copy-no-room',
-          name,
-          `${sizeInWords(place.freeBytes)} are free at ${dataDir}; the copy of the execution client's data needs ${sizeInWords(Math.ceil(bytes * roomShare))}`,
-          "evha puts the copy beside the client's present data, and replaces that only when the copy is complete",
-          `make room: df -h ${dataDir}`,
-          `df -P ${dataDir}`,
-        ),
+        blocks('client-copy-no-room', name, {
+          what: `${sizeInWords(place.freeBytes)} are free at ${dataDir}; the copy of the execution client's data needs ${sizeInWords(Math.ceil(bytes * roomShare))}`,
+          why: "evha puts the copy beside the client's present data, and replaces that only when the copy is complete",
+          cure: `make room: df -h ${dataDir}`,
+          evidence: `df -P ${dataDir}`,
+        }),
       ),
     )
   if (place.apart !== '')
     found.push(
-      blocks(
-        'client-data-split',
-        name,
-        `${dataDir}/${place.apart} is a link or a separate mount`,
-        'evha puts the copy in place by renames, which do not work across disks',
-        `let the client keep all data below ${dataDir}, or write warmUp: follow for ${name}`,
-        `find ${dataDir} -maxdepth 2`,
-      ),
+      blocks('client-data-split', name, {
+        what: `${dataDir}/${place.apart} is a link or a separate mount`,
+        why: 'evha puts the copy in place by renames, which do not work across disks',
+        cure: `let the client keep all data below ${dataDir}, or write warmUp: follow for ${name}`,
+        evidence: `find ${dataDir} -maxdepth 2`,
+      }),
     )
   return found
 }
@@ -172,14 +164,12 @@ export async function withDonor<F extends RawFinding>(
         ? []
         : placeFindings({ peer, client }, await inspectPlace(context, { peer, client }), donor.bytes)
     return [
-      notes(
-        'client-from-donor',
-        name,
-        `its execution client gets ${donorInWords(context, donor)}`,
-        'syncing block by block would take too long, or the blocks are pruned',
-        'to let it sync block by block instead, write into the runbook: execution.warmUp: follow',
-        `${donor.dataDir} on ${donor.host.spec.name}`,
-      ),
+      notes('client-from-donor', name, {
+        what: `its execution client gets ${donorInWords(context, donor)}`,
+        why: 'syncing block by block would take too long, or the blocks are pruned',
+        cure: 'to let it sync block by block instead, write into the runbook: execution.warmUp: follow',
+        evidence: `${donor.dataDir} on ${donor.host.spec.name}`,
+      }),
       ...room.map((one) => chooseCure(one, new Set())),
     ]
   }
@@ -194,11 +184,9 @@ export async function withDonor<F extends RawFinding>(
 }
 
 const noDonor = (level: typeof blocks | typeof warns, name: string, search: DonorSearch) =>
-  level(
-    'client-copy-unusable',
-    name,
-    noDonorInWords(search),
-    "without a copy its client must replay every block; evha never pauses the sequencer's own client to copy it",
-    noDonorCure,
-    'the execution clients that the runbook names',
-  )
+  level('client-copy-unusable', name, {
+    what: noDonorInWords(search),
+    why: "without a copy its client must replay every block; evha never pauses the sequencer's own client to copy it",
+    cure: noDonorCure,
+    evidence: 'the execution clients that the runbook names',
+  })

@@ -17,16 +17,14 @@ export function clientFindings(
     return look === here
       ? []
       : [
-          blocks(
-            'client-silent',
-            host,
-            `its execution client at ${withoutLogin(client.ethUrl)} ${silence(look.head)}`,
-            'a node without its execution client does not start',
-            isTls(client.ethUrl)
+          blocks('client-silent', host, {
+            what: `its execution client at ${withoutLogin(client.ethUrl)} ${silence(look.head)}`,
+            why: 'a node without its execution client does not start',
+            cure: isTls(client.ethUrl)
               ? `check that its certificate is trusted and names ${hostOf(client.ethUrl)}, or name a plain address in the runbook: nodes[].execution.ethUrl`
               : 'start it, and check that it listens: ss -ltn; or correct its address in the runbook: nodes[].execution.ethUrl',
-            `eth_blockNumber at ${withoutLogin(client.ethUrl)} through the SSH connection of ${host}`,
-          ),
+            evidence: `eth_blockNumber at ${withoutLogin(client.ethUrl)} through the SSH connection of ${host}`,
+          }),
           ...diskFindings(look),
           ...jwtFindings(look),
         ]
@@ -50,37 +48,31 @@ function chainFindings(look: ExecutionInspection, here: ExecutionInspection | nu
   const found: RawFinding[] = []
   if (genesis.kind === 'ok' && client.genesisHash !== '' && genesis.value.hash !== client.genesisHash)
     found.push(
-      blocks(
-        'client-genesis-flag',
-        host,
-        `its execution client has the genesis ${genesis.value.hash}, but the node's flags say ${client.genesisHash}`,
-        'the node does not compare the two, and fails at its first block',
+      blocks('client-genesis-flag', host, {
+        what: `its execution client has the genesis ${genesis.value.hash}, but the node's flags say ${client.genesisHash}`,
+        why: 'the node does not compare the two, and fails at its first block',
         cure,
         evidence,
-      ),
+      }),
     )
   if (here === null || look === here) return found
   if (chainId.kind === 'ok' && here.chainId.kind === 'ok' && chainId.value !== here.chainId.value)
     found.push(
-      blocks(
-        'client-chain-id',
-        host,
-        `its execution client has the chain id ${chainId.value}, the client of ${here.host} has ${here.chainId.value}`,
-        'a transaction is valid for one chain id only',
+      blocks('client-chain-id', host, {
+        what: `its execution client has the chain id ${chainId.value}, the client of ${here.host} has ${here.chainId.value}`,
+        why: 'a transaction is valid for one chain id only',
         cure,
         evidence,
-      ),
+      }),
     )
   if (genesis.kind === 'ok' && here.genesis.kind === 'ok' && genesis.value.hash !== here.genesis.value.hash)
     found.push(
-      blocks(
-        'client-genesis',
-        host,
-        `its execution client has a different genesis (${genesis.value.hash}) than that of ${here.host}`,
-        'its states differ from the first block on: the node stops with `prevStateRoot mismatch at height 0`',
+      blocks('client-genesis', host, {
+        what: `its execution client has a different genesis (${genesis.value.hash}) than that of ${here.host}`,
+        why: 'its states differ from the first block on: the node stops with `prevStateRoot mismatch at height 0`',
         cure,
         evidence,
-      ),
+      }),
     )
   return found
 }
@@ -91,14 +83,12 @@ function versionFindings(
 ): RawFinding[] {
   if (version.kind !== 'ok' || here?.version.kind !== 'ok' || version.value === here.version.value) return []
   return [
-    warns(
-      'client-version',
-      host,
-      `its execution client is ${version.value}, the client of ${here.host} is ${here.version.value}`,
-      'a different version may compute a different state from the same block, or lack a method that the node needs',
-      `install the version of ${here.host}`,
-      `web3_clientVersion of ${withoutLogin(client.ethUrl)}`,
-    ),
+    warns('client-version', host, {
+      what: `its execution client is ${version.value}, the client of ${here.host} is ${here.version.value}`,
+      why: 'a different version may compute a different state from the same block, or lack a method that the node needs',
+      cure: `install the version of ${here.host}`,
+      evidence: `web3_clientVersion of ${withoutLogin(client.ethUrl)}`,
+    }),
   ]
 }
 
@@ -109,16 +99,15 @@ function stateFindings({ host, client, shared }: ExecutionInspection): RawFindin
   return [
     whereIdle(
       'remove its data, initialize it with the genesis file and let it sync the chain from the beginning',
-      blocks(
-        'client-state',
-        host,
-        stateRoot === ''
-          ? `its execution client does not have block ${number}`
-          : `its execution client has a different state after block ${number} than the chain`,
-        'the node continues from this state and stops with `app hash mismatch`; if it leads, the chain is down',
-        'name the client of this node in the runbook: nodes[].execution.ethUrl',
-        `stateRoot of block ${number} of ${withoutLogin(client.ethUrl)}: ${stateRoot || 'no such block'}; appHash of the header at ${number + 1}: ${chainStateRoot}`,
-      ),
+      blocks('client-state', host, {
+        what:
+          stateRoot === ''
+            ? `its execution client does not have block ${number}`
+            : `its execution client has a different state after block ${number} than the chain`,
+        why: 'the node continues from this state and stops with `app hash mismatch`; if it leads, the chain is down',
+        cure: 'name the client of this node in the runbook: nodes[].execution.ethUrl',
+        evidence: `stateRoot of block ${number} of ${withoutLogin(client.ethUrl)}: ${stateRoot || 'no such block'}; appHash of the header at ${number + 1}: ${chainStateRoot}`,
+      }),
     ),
   ]
 }
@@ -141,18 +130,16 @@ function blockFindings(
   return [
     whereIdle(
       `remove its data and let it sync the chain from the beginning, with a node that has ${clientFlags.feeRecipient} ${here.client.feeRecipient} and the version of ${here.host}`,
-      blocks(
-        'client-blocks-differ',
-        host,
-        isFee
+      blocks('client-blocks-differ', host, {
+        what: isFee
           ? `the blocks of its execution client pay their fees to ${own.feeRecipient || 'nobody'}, the blocks on ${here.host} to ${source.feeRecipient || 'nobody'}`
           : `its execution client has a different block ${number} than that of ${here.host}`,
-        isFee
+        why: isFee
           ? 'the fee recipient is part of each block: the first transaction that pays a fee causes `app hash mismatch`'
           : 'the state is the same, but the block differs: the client has another version, or its node had another setting',
-        `compare its version and ${clientFlags.feeRecipient} with those of ${here.host}`,
-        `hash of block ${number}: ${own.hash} there, ${source.hash} on ${here.host}`,
-      ),
+        cure: `compare its version and ${clientFlags.feeRecipient} with those of ${here.host}`,
+        evidence: `hash of block ${number}: ${own.hash} there, ${source.hash} on ${here.host}`,
+      }),
     ),
   ]
 }
@@ -162,14 +149,12 @@ function ownFeeFindings({ host, client, shared }: ExecutionInspection): RawFindi
   const paid = shared?.blocks?.own.feeRecipient ?? ''
   if (paid === '' || paid === client.feeRecipient || shared?.number === 0) return []
   return [
-    warns(
-      'fee-recipient',
-      host,
-      `its blocks pay their fees to ${paid}, but its unit says ${clientFlags.feeRecipient} ${client.feeRecipient}`,
-      "the members get the unit's flag; a node that replays older blocks with it makes different blocks",
-      "put the address into the unit that the running sequencer was started with; if it was changed on purpose, have a client's data copied to the peers instead of replayed: execution.warmUp: copy",
-      `miner of block ${shared?.number} of ${withoutLogin(client.ethUrl)}`,
-    ),
+    warns('fee-recipient', host, {
+      what: `its blocks pay their fees to ${paid}, but its unit says ${clientFlags.feeRecipient} ${client.feeRecipient}`,
+      why: "the members get the unit's flag; a node that replays older blocks with it makes different blocks",
+      cure: "put the address into the unit that the running sequencer was started with; if it was changed on purpose, have a client's data copied to the peers instead of replayed: execution.warmUp: copy",
+      evidence: `miner of block ${shared?.number} of ${withoutLogin(client.ethUrl)}`,
+    }),
   ]
 }
 
@@ -181,14 +166,12 @@ export function lostFindings(
   if (lost === null) return []
   const source = here?.host ?? 'the sequencer'
   return [
-    blocks(
-      'client-blocks-pruned',
-      host,
-      `the store of ${source} no longer has block ${lost}, the first block that its execution client lacks`,
-      'the node replays missing blocks from its own store, which is a copy of that store; it cannot replay a pruned block',
-      `let evha copy the data of a client there: name a full node (traffic.fullNodes), or a snapshot (execution.copyFrom with execution.warmUp: copy); or first let a full node follow the chain from DA there`,
-      `block ${lost} asked of ${source}: not found`,
-    ),
+    blocks('client-blocks-pruned', host, {
+      what: `the store of ${source} no longer has block ${lost}, the first block that its execution client lacks`,
+      why: 'the node replays missing blocks from its own store, which is a copy of that store; it cannot replay a pruned block',
+      cure: `let evha copy the data of a client there: name a full node (traffic.fullNodes), or a snapshot (execution.copyFrom with execution.warmUp: copy); or first let a full node follow the chain from DA there`,
+      evidence: `block ${lost} asked of ${source}: not found`,
+    }),
   ]
 }
 
@@ -200,25 +183,21 @@ function diskFindings({ host, disk }: ExecutionInspection): RawFinding[] {
   if (disk.kind === 'unnamed') return []
   if (disk.kind === 'missing')
     return [
-      blocks(
-        'client-directory-missing',
-        host,
-        `the runbook says that its execution client keeps its data in ${disk.dir}, but there is no such directory`,
-        'evha checks the free space there',
-        'correct it in the runbook: nodes[].execution.dataDir',
-        `test -d ${disk.dir} fails`,
-      ),
+      blocks('client-directory-missing', host, {
+        what: `the runbook says that its execution client keeps its data in ${disk.dir}, but there is no such directory`,
+        why: 'evha checks the free space there',
+        cure: 'correct it in the runbook: nodes[].execution.dataDir',
+        evidence: `test -d ${disk.dir} fails`,
+      }),
     ]
   if (!(disk.freeBytes < roomWarnsBytes)) return []
   return [
-    (disk.freeBytes < roomBlocksBytes ? blocks : warns)(
-      'client-disk-low',
-      host,
-      `only ${sizeInWords(disk.freeBytes)} are free at ${disk.dir}, where its execution client keeps its data`,
-      'if its disk is full, the client stops, and its node too',
-      `make room: df -h ${disk.dir}`,
-      `df -P ${disk.dir}`,
-    ),
+    (disk.freeBytes < roomBlocksBytes ? blocks : warns)('client-disk-low', host, {
+      what: `only ${sizeInWords(disk.freeBytes)} are free at ${disk.dir}, where its execution client keeps its data`,
+      why: 'if its disk is full, the client stops, and its node too',
+      cure: `make room: df -h ${disk.dir}`,
+      evidence: `df -P ${disk.dir}`,
+    }),
   ]
 }
 
@@ -248,14 +227,12 @@ function distance({ host, client }: ExecutionInspection, at: number, head: numbe
   const behind = head - at
   const seconds = Math.ceil((behind * replayMsPerBlock) / 1_000)
   return [
-    warns(
-      'client-behind',
-      host,
-      `its execution client is at block ${at}, ${behind} behind the chain`,
-      `a leader replays the missing blocks before it makes a new one: the chain would be down for about ${seconds} s`,
-      'nothing to do: before the cutover evha runs a full node there until the client is at the head',
-      `eth_blockNumber of ${withoutLogin(client.ethUrl)}: ${at}; the chain is at ${head}`,
-    ),
+    warns('client-behind', host, {
+      what: `its execution client is at block ${at}, ${behind} behind the chain`,
+      why: `a leader replays the missing blocks before it makes a new one: the chain would be down for about ${seconds} s`,
+      cure: 'nothing to do: before the cutover evha runs a full node there until the client is at the head',
+      evidence: `eth_blockNumber of ${withoutLogin(client.ethUrl)}: ${at}; the chain is at ${head}`,
+    }),
   ]
 }
 
@@ -268,14 +245,12 @@ export function jwtFindings({
   const { jwtSecretFile: file, engineUrl } = client
   const url = withoutLogin(engineUrl)
   const found = (what: string, cure: string, evidence: string) => [
-    blocks(
-      'client-secret',
-      host,
+    blocks('client-secret', host, {
       what,
-      'the node talks to its client over the Engine API, with a token made from this secret',
+      why: 'the node talks to its client over the Engine API, with a token made from this secret',
       cure,
       evidence,
-    ),
+    }),
   ]
   const install = `copy the secret of the client on ${host} there (its --authrpc.jwtsecret), mode 0600, owned by the service user`
   switch (jwt.kind) {

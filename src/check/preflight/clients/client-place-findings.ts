@@ -29,25 +29,21 @@ function urlFindings(host: Host, client: ExecutionClient): Finding[] {
     const cure = `name its HTTP address in the runbook: nodes[].execution.${key}`
     if (!/^https?:\/\//i.test(url))
       return [
-        blocks(
-          'client-address-not-http',
-          name,
-          `the address of its execution client's ${what} is not an HTTP address`,
-          'evha asks the clients over HTTP; without an answer it cannot compare them',
+        blocks('client-address-not-http', name, {
+          what: `the address of its execution client's ${what} is not an HTTP address`,
+          why: 'evha asks the clients over HTTP; without an answer it cannot compare them',
           cure,
-          `${clientFlags[key]} begins with ${/^[a-z]+:\/\//i.exec(url)?.[0] ?? 'no scheme'}`,
-        ),
+          evidence: `${clientFlags[key]} begins with ${/^[a-z]+:\/\//i.exec(url)?.[0] ?? 'no scheme'}`,
+        }),
       ]
     if (withoutLogin(url) === url.replace(/\/$/, '').toLowerCase()) return []
     return [
-      blocks(
-        'client-address-secret',
-        name,
-        `the address of its execution client's ${what} contains a login or a path`,
-        'that may be a secret, and evha writes addresses into its journal',
+      blocks('client-address-secret', name, {
+        what: `the address of its execution client's ${what} contains a login or a path`,
+        why: 'that may be a secret, and evha writes addresses into its journal',
         cure,
-        `${clientFlags[key]} has more than ${withoutLogin(url)}`,
-      ),
+        evidence: `${clientFlags[key]} has more than ${withoutLogin(url)}`,
+      }),
     ]
   })
 }
@@ -57,14 +53,12 @@ function elsewhere({ spec }: Host, { engineUrl }: ExecutionClient): Finding[] {
   const target = urlTarget(engineUrl)
   if (target === undefined || isLoopback(target.host) || isOf(spec, target.host)) return []
   return [
-    warns(
-      'client-remote',
-      spec.name,
-      `its execution client is on another host: ${target.host}`,
-      'the node stops if that host or the link to it fails, and evha sees neither its disk nor its clock',
-      `run the client on ${spec.name} itself, or watch that host yourself`,
-      `the Engine API is at ${withoutLogin(engineUrl)}; ${spec.name} is ${[spec.address, spec.ssh.host].join(', ')}`,
-    ),
+    warns('client-remote', spec.name, {
+      what: `its execution client is on another host: ${target.host}`,
+      why: 'the node stops if that host or the link to it fails, and evha sees neither its disk nor its clock',
+      cure: `run the client on ${spec.name} itself, or watch that host yourself`,
+      evidence: `the Engine API is at ${withoutLogin(engineUrl)}; ${spec.name} is ${[spec.address, spec.ssh.host].join(', ')}`,
+    }),
   ]
 }
 
@@ -79,14 +73,12 @@ export function oneClientTwice(nodes: readonly Host[], client: ExecutionClient):
       const other = nodes[first]
       if (places[k] === '' || other === undefined || first === k) return []
       return [
-        blocks(
-          'client-shared',
-          host.spec.name,
-          `it has the same execution client as ${other.spec.name}: ${what} at ${withoutLogin(clientOn(host, client)[key])}`,
-          'two nodes would drive one client to two different heads',
-          `give each node its own client, and name it in the runbook: nodes[].execution.${key}`,
-          'the flags of the unit and the runbook',
-        ),
+        blocks('client-shared', host.spec.name, {
+          what: `it has the same execution client as ${other.spec.name}: ${what} at ${withoutLogin(clientOn(host, client)[key])}`,
+          why: 'two nodes would drive one client to two different heads',
+          cure: `give each node its own client, and name it in the runbook: nodes[].execution.${key}`,
+          evidence: 'the flags of the unit and the runbook',
+        }),
       ]
     })
   })

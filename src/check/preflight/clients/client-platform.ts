@@ -24,13 +24,25 @@ export async function platformFindings(
   const cure = `install and start an execution client on ${name} yourself, or use a host like ${from.spec.name}`
   if (own('processor') !== built('processor')) {
     const what = `its processor is ${own('processor')}, and that of ${from.spec.name} is ${built('processor')}`
-    return [blocks('client-to-install', name, what, `${why}, and it would not run`, cure, 'uname -m')]
+    return [
+      blocks('client-to-install', name, {
+        what,
+        why: `${why}, and it would not run`,
+        cure,
+        evidence: 'uname -m',
+      }),
+    ]
   }
   // A program runs with a later glibc than its own. Whether it runs with an earlier one depends on how it was built.
   const isOlder = own('libc').localeCompare(built('libc'), 'en', { numeric: true }) < 0
   if (isImage || !isOlder) return []
   const what = `it has ${own('libc') || 'no glibc'}, and ${from.spec.name} has ${built('libc')}`
   return [
-    warns('client-to-install', name, what, `${why}, and it may not start`, cure, 'getconf GNU_LIBC_VERSION'),
+    warns('client-to-install', name, {
+      what,
+      why: `${why}, and it may not start`,
+      cure,
+      evidence: 'getconf GNU_LIBC_VERSION',
+    }),
   ]
 }

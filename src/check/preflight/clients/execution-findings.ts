@@ -62,7 +62,12 @@ export async function executionFindings(
       .map((one) => ({ ...one, cure: 'give each client the same chain spec, and restart it' })),
     ...(rules ?? []).filter(({ id, evidence }) => id === 'binary-old' || evidence === ofPrograms),
     ...executionFlagProblems(command).map(({ problem, why, cure }) =>
-      blocks('client-flags', source.spec.name, problem, why, cure, `the flags of ${source.spec.unit}`),
+      blocks('client-flags', source.spec.name, {
+        what: problem,
+        why,
+        cure,
+        evidence: `the flags of ${source.spec.unit}`,
+      }),
     ),
     ...(here === undefined ? [] : ownClient(source, here, head)),
     ...seen.flatMap((look) => clientFindings(look, here ?? null, head)),
@@ -106,14 +111,12 @@ function commandOf(unit: Unit): NodeCommand | null {
 const notEvm =
   (source: Host) =>
   ({ spec }: Host): Finding =>
-    warns(
-      'client-unused',
-      spec.name,
-      'the runbook names an execution client, but the sequencer has none',
-      'its unit has no flag of an EVM node, so no node would use the client',
-      'take `execution` out of the runbook',
-      `the flags of ${source.spec.unit} on ${source.spec.name}`,
-    )
+    warns('client-unused', spec.name, {
+      what: 'the runbook names an execution client, but the sequencer has none',
+      why: 'its unit has no flag of an EVM node, so no node would use the client',
+      cure: 'take `execution` out of the runbook',
+      evidence: `the flags of ${source.spec.unit} on ${source.spec.name}`,
+    })
 
 /** The sequencer's client makes each of its blocks, so the two have the same head. */
 const ownBehindMax = 5
@@ -124,24 +127,20 @@ export function ownClient(source: Host, { client, head: at }: ExecutionInspectio
   const url = withoutLogin(client.ethUrl)
   if (at.kind !== 'ok')
     return [
-      blocks(
-        'client-silent',
-        name,
-        `its execution client at ${url} ${silence(at)}`,
-        "the sequencer makes its blocks with it, and evha compares the peers' clients with it",
-        'let it listen there (ss -ltn), or correct its address in the runbook: nodes[].execution.ethUrl',
-        `eth_blockNumber at ${url} through the SSH connection of ${name}`,
-      ),
+      blocks('client-silent', name, {
+        what: `its execution client at ${url} ${silence(at)}`,
+        why: "the sequencer makes its blocks with it, and evha compares the peers' clients with it",
+        cure: 'let it listen there (ss -ltn), or correct its address in the runbook: nodes[].execution.ethUrl',
+        evidence: `eth_blockNumber at ${url} through the SSH connection of ${name}`,
+      }),
     ]
   if (head - at.value <= ownBehindMax) return []
   return [
-    blocks(
-      'client-not-own',
-      name,
-      `its execution client at ${url} is at block ${at.value}, behind the node's ${head}`,
-      'a sequencer makes no block without its client, so this must be another client',
-      'name the client of this node in the runbook: nodes[].execution.ethUrl',
-      `the flags of ${unit}, and the head that this client reports`,
-    ),
+    blocks('client-not-own', name, {
+      what: `its execution client at ${url} is at block ${at.value}, behind the node's ${head}`,
+      why: 'a sequencer makes no block without its client, so this must be another client',
+      cure: 'name the client of this node in the runbook: nodes[].execution.ethUrl',
+      evidence: `the flags of ${unit}, and the head that this client reports`,
+    }),
   ]
 }

@@ -37,14 +37,12 @@ export function starterFindings(
     ...starters.triggers.map((name) =>
       whereIdle(
         `systemctl disable --now ${name}, at least until the migration is over`,
-        warns(
-          'other-unit-starts-node',
-          spec.name,
-          `${name} starts ${spec.unit} by itself`,
-          'the fence refuses such a start of the old sequencer, but after the migration it would start a member of the cluster',
-          `look at it: systemctl cat ${name}; change it so that it does not start ${spec.unit}, at least until the migration is over`,
-          `systemctl show ${spec.unit}: TriggeredBy=${name}`,
-        ),
+        warns('other-unit-starts-node', spec.name, {
+          what: `${name} starts ${spec.unit} by itself`,
+          why: 'the fence refuses such a start of the old sequencer, but after the migration it would start a member of the cluster',
+          cure: `look at it: systemctl cat ${name}; change it so that it does not start ${spec.unit}, at least until the migration is over`,
+          evidence: `systemctl show ${spec.unit}: TriggeredBy=${name}`,
+        }),
       ),
     ),
     ...starters.lines.flatMap((line) => lineFindings(spec, line, homes)),
@@ -61,14 +59,12 @@ export function startedOtherwise(
   const running = processes.find(({ pid }) => pid === mainPid)?.argv
   if (running === undefined || isStartedAs(command, running)) return []
   return [
-    warns(
-      'command-line-changed',
-      spec.name,
-      `its process ${mainPid} was started with a different command line than ${spec.unit} has now`,
-      'the members get the command line of the unit, which may not fit the running chain',
-      `compare: systemctl cat ${spec.unit}; ps -ww -fp ${mainPid}; if the unit is right, restart the sequencer once before the migration`,
-      `/proc/${mainPid}/cmdline is not the ExecStart of ${spec.unit}`,
-    ),
+    warns('command-line-changed', spec.name, {
+      what: `its process ${mainPid} was started with a different command line than ${spec.unit} has now`,
+      why: 'the members get the command line of the unit, which may not fit the running chain',
+      cure: `compare: systemctl cat ${spec.unit}; ps -ww -fp ${mainPid}; if the unit is right, restart the sequencer once before the migration`,
+      evidence: `/proc/${mainPid}/cmdline is not the ExecStart of ${spec.unit}`,
+    }),
   ]
 }
 
@@ -95,22 +91,18 @@ function besideUnit(spec: NodeSpec, one: HostProcess): Finding {
   const { pid, user } = one
   const evidence = `/proc/${pid} runs ${one.program} in ${one.workingDirectory}`
   return isInContainer(one)
-    ? blocks(
-        'node-in-container',
-        spec.name,
-        `process ${pid} runs this node in a container`,
-        'evha can block a systemd unit, but not a container that Docker starts',
-        leaveContainer,
+    ? blocks('node-in-container', spec.name, {
+        what: `process ${pid} runs this node in a container`,
+        why: 'evha can block a systemd unit, but not a container that Docker starts',
+        cure: leaveContainer,
         evidence,
-      )
-    : blocks(
-        'node-outside-unit',
-        spec.name,
-        `process ${pid} of ${user} runs this node, outside of ${spec.unit}`,
-        'this process signs beside the unit, and evha cannot block it',
-        `ps -fp ${pid} shows the process and its user; let ${spec.unit} run the node instead`,
+      })
+    : blocks('node-outside-unit', spec.name, {
+        what: `process ${pid} of ${user} runs this node, outside of ${spec.unit}`,
+        why: 'this process signs beside the unit, and evha cannot block it',
+        cure: `ps -fp ${pid} shows the process and its user; let ${spec.unit} run the node instead`,
         evidence,
-      )
+      })
 }
 
 function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readonly string[]): RawFinding[] {
@@ -120,14 +112,12 @@ function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readon
   if (home !== null && [spec.home, ...homes].some((one) => home === warmUpHome(one))) return []
   if (home !== null)
     return [
-      blocks(
-        'script-starts-node',
-        spec.name,
-        `${file} starts the node without its unit: ${line}`,
-        'evha cannot block such a start: the old sequencer would sign blocks beside the cluster, and fork the chain',
-        `take the line out of ${file}`,
-        `grep ${spec.unit} ${file}`,
-      ),
+      blocks('script-starts-node', spec.name, {
+        what: `${file} starts the node without its unit: ${line}`,
+        why: 'evha cannot block such a start: the old sequencer would sign blocks beside the cluster, and fork the chain',
+        cure: `take the line out of ${file}`,
+        evidence: `grep ${spec.unit} ${file}`,
+      }),
     ]
   // The unit of another chain may begin with the same name.
   const isNamed = line
@@ -135,13 +125,11 @@ function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readon
     .some((word) => word === spec.unit || `${word}.service` === spec.unit)
   if (!isNamed || !/\b(systemctl|service)\b/.test(line)) return []
   return [
-    warns(
-      'script-controls-unit',
-      spec.name,
-      `${file} may start or stop ${spec.unit}: ${line}`,
-      'evha blocks its starts, but not its stops: a stop during the cutover aborts the migration, and a later one takes a member down',
-      `take the line out of ${file}, at least until the migration is over`,
-      `grep ${spec.unit} ${file}`,
-    ),
+    warns('script-controls-unit', spec.name, {
+      what: `${file} may start or stop ${spec.unit}: ${line}`,
+      why: 'evha blocks its starts, but not its stops: a stop during the cutover aborts the migration, and a later one takes a member down',
+      cure: `take the line out of ${file}, at least until the migration is over`,
+      evidence: `grep ${spec.unit} ${file}`,
+    }),
   ]
 }

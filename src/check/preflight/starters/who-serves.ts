@@ -78,14 +78,12 @@ async function formerMembers(context: StepContext, voting: readonly Host[]): Pro
 }
 
 const notFenced = ({ spec }: Host, source: Host): Finding =>
-  blocks(
-    'member-not-fenced',
-    spec.name,
-    `it runs as a member of the old cluster, and ${source.spec.name} makes the blocks alone since the recovery`,
-    'a majority of the old members would sign blocks beside the sequencer',
-    'evha recover RUNBOOK; it fences the hosts that are back, and the sequencer keeps running',
-    `${spec.unit} runs with Raft on, and lists ${source.spec.name} as a member`,
-  )
+  blocks('member-not-fenced', spec.name, {
+    what: `it runs as a member of the old cluster, and ${source.spec.name} makes the blocks alone since the recovery`,
+    why: 'a majority of the old members would sign blocks beside the sequencer',
+    cure: 'evha recover RUNBOOK; it fences the hosts that are back, and the sequencer keeps running',
+    evidence: `${spec.unit} runs with Raft on, and lists ${source.spec.name} as a member`,
+  })
 
 async function partOf(context: StepContext, host: Host): Promise<NodeRole> {
   try {
@@ -107,66 +105,54 @@ async function otherRun(context: StepContext): Promise<Finding | null> {
   } catch (thrown) {
     rethrowUnless(thrown, 'locked', 'blocked')
     const { name } = context.source.spec
-    return blocks(
-      'other-run',
-      name,
-      thrown.message.replace(`${name}: `, ''),
-      'the files on the hosts belong to that run, and the chain may need them',
-      thrown.hint,
-      `evha's claim and decision files on ${name}`,
-    )
+    return blocks('other-run', name, {
+      what: thrown.message.replace(`${name}: `, ''),
+      why: 'the files on the hosts belong to that run, and the chain may need them',
+      cure: thrown.hint,
+      evidence: `evha's claim and decision files on ${name}`,
+    })
   }
 }
 
 const clusterFound = ({ spec }: Host, { says }: Producing): Finding =>
-  blocks(
-    'cluster-already',
-    spec.name,
-    'the chain is a cluster already; there is nothing to migrate',
-    'evha migrates a single sequencer to a cluster; this migration is done',
-    'nothing: leave the nodes as they are',
-    says,
-  )
+  blocks('cluster-already', spec.name, {
+    what: 'the chain is a cluster already; there is nothing to migrate',
+    why: 'evha migrates a single sequencer to a cluster; this migration is done',
+    cure: 'nothing: leave the nodes as they are',
+    evidence: says,
+  })
 
 async function wrongSource(context: StepContext, real: Host, runbook: string): Promise<Finding> {
   const { name, unit } = real.spec
   const height = await heightOf(context, real)
-  return blocks(
-    'wrong-source',
-    context.source.spec.name,
-    `it is not the sequencer of this chain: ${name} is`,
-    'evha compares all other hosts with the source, so the other findings would be wrong',
-    `write \`source: ${name}\` into ${runbook}`,
-    `${unit} of ${name} runs as a sequencer${height === null ? '' : `, at block ${height}`}; that of ${context.source.spec.name} does not`,
-  )
+  return blocks('wrong-source', context.source.spec.name, {
+    what: `it is not the sequencer of this chain: ${name} is`,
+    why: 'evha compares all other hosts with the source, so the other findings would be wrong',
+    cure: `write \`source: ${name}\` into ${runbook}`,
+    evidence: `${unit} of ${name} runs as a sequencer${height === null ? '' : `, at block ${height}`}; that of ${context.source.spec.name} does not`,
+  })
 }
 
 const signsToo = ({ spec }: Host, source: Host): Finding =>
-  blocks(
-    'second-sequencer',
-    spec.name,
-    `it runs as a sequencer too, beside ${source.spec.name}`,
-    'two sequencers sign the same heights, and other nodes follow only one of them',
-    `compare the hash of one height on both with a full node or DA; name the node that agrees as source in the runbook; only that node may run`,
-    `${spec.unit} runs, and its configuration makes it a sequencer`,
-  )
+  blocks('second-sequencer', spec.name, {
+    what: `it runs as a sequencer too, beside ${source.spec.name}`,
+    why: 'two sequencers sign the same heights, and other nodes follow only one of them',
+    cure: `compare the hash of one height on both with a full node or DA; name the node that agrees as source in the runbook; only that node may run`,
+    evidence: `${spec.unit} runs, and its configuration makes it a sequencer`,
+  })
 
 const votesElsewhere = ({ spec }: Host, source: Host): Finding =>
-  blocks(
-    'member-of-other-cluster',
-    spec.name,
-    `it runs as a member of a cluster, but ${source.spec.name} makes the blocks of this chain alone`,
-    'evha cannot see which cluster that is; without this node it may lose its majority',
-    'look up its cluster under raft.peers in its evnode.yaml; name another host in the runbook',
-    `${spec.unit} runs, and its configuration has Raft on`,
-  )
+  blocks('member-of-other-cluster', spec.name, {
+    what: `it runs as a member of a cluster, but ${source.spec.name} makes the blocks of this chain alone`,
+    why: 'evha cannot see which cluster that is; without this node it may lose its majority',
+    cure: 'look up its cluster under raft.peers in its evnode.yaml; name another host in the runbook',
+    evidence: `${spec.unit} runs, and its configuration has Raft on`,
+  })
 
 const howItRuns = ({ spec }: Host): Finding =>
-  blocks(
-    'role-unknown',
-    spec.name,
-    `${spec.unit} runs, but evha cannot read whether it signs or votes`,
-    'evha does not touch a node that may be part of a chain',
-    'correct its unit and home in the runbook: node.unit, node.home',
-    'evha asked for its unit and its configuration',
-  )
+  blocks('role-unknown', spec.name, {
+    what: `${spec.unit} runs, but evha cannot read whether it signs or votes`,
+    why: 'evha does not touch a node that may be part of a chain',
+    cure: 'correct its unit and home in the runbook: node.unit, node.home',
+    evidence: 'evha asked for its unit and its configuration',
+  })

@@ -33,9 +33,10 @@ import { scratchOf, type TrialContext } from './trial.ts'
 /** The unit of a member in the two parts in which it is tried. */
 export interface OnTrial {
   /** The unit without the node; null beside the live sequencer, which runs with the same lines. */
-  readonly frame: string | null
-  readonly alone: string
-  /** The same with `da.tx_signer`, which `alone` switches off; null for a node without one. */
+  readonly unitWithoutNode: string | null
+  /** The node without the rest of the unit. */
+  readonly nodeOnlyUnit: string
+  /** The same with `da.tx_signer`, which `nodeOnlyUnit` switches off; null for a node without one. */
   readonly withSigner: string | null
   /** The member's unit itself. */
   readonly unit: Unit
@@ -76,17 +77,17 @@ export async function prepareTrialUnit(context: TrialContext, host: Host): Promi
       ...context.instead?.settings,
     },
   }
-  const frame = besideLive ? null : frameUnit(unit, input)
-  const alone = aloneUnit(unit, input)
+  const unitWithoutNode = besideLive ? null : frameUnit(unit, input)
+  const nodeOnlyUnit = aloneUnit(unit, input)
   return {
-    frame,
-    alone,
+    unitWithoutNode,
+    nodeOnlyUnit,
     withSigner:
       signer === undefined
         ? null
         : aloneUnit(unit, { ...input, settings: { ...input.settings, ...keyringOnly(spec.home, signer) } }),
     unit,
-    digest: sha256(`${frame ?? ''}\n${alone}`),
+    digest: sha256(`${unitWithoutNode ?? ''}\n${nodeOnlyUnit}`),
     hasCommandsBefore: !besideLive && unitList(unit, 'Service', 'ExecStartPre').length > 0,
   }
 }

@@ -43,5 +43,10 @@ export function cosmosFinding({ spec }: Host, { genesisText }: SourceFiles): Fin
   const cosmos = cosmosProblem(genesisText)
   if (cosmos === null) return null
   const { problem, why, cure } = cosmos
-  return blocks('cosmos-chain', spec.name, problem, why, cure, 'its genesis.json has app_state')
+  return blocks('cosmos-chain', spec.name, {
+    what: problem,
+    why,
+    cure,
+    evidence: 'its genesis.json has app_state',
+  })
 }
