@@ -18,7 +18,7 @@ const safety = [
   'test/sim/days/gates.test.ts',
   'test/sim/days/harms.test.ts',
   'test/sim/power-cut.test.ts',
-  'test/step/contract.test.ts',
+  'test/step-kit/contract.test.ts',
   'test/steps/migrate/rollback/dead-man-switch.test.ts',
 ]
 for (const file of safety) accessSync(file)

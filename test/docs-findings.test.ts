@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { findingIds } from '../src/step/finding-ids.ts'
+import { findingIds } from '../src/step-kit/finding-ids.ts'
 import { filesBelow } from './documented.ts'
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, '..', file), 'utf8')

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { parseDocument } from 'yaml'
 import type { CheckReport } from '../src/run/api.ts'
-import type { Finding } from '../src/step/finding.ts'
+import type { Finding } from '../src/step-kit/finding.ts'
 import type { Site } from './site/site.ts'
 
 /** `fix` is the printed one; '' before the check. */

@@ -1,2 +1,11 @@
 /** The rooms of src that describe work on hosts, from the bottom up. Each imports only from those before it. */
-export const describing = ['step', 'host', 'chain', 'traffic', 'evm', 'cluster', 'check', 'steps'] as const
+export const describing = [
+  'step-kit',
+  'host',
+  'chain',
+  'traffic',
+  'evm',
+  'cluster',
+  'check',
+  'steps',
+] as const

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
 import { commandOn, verbs } from '../src/run/command-on.ts'
-import { chooseCure, warns, whereIdle } from '../src/step/finding.ts'
+import { chooseCure, warns, whereIdle } from '../src/step-kit/finding.ts'
 import { allTexts, type Told, toldAs, value } from './texts.ts'
 
 const takesAway =

@@ -1,7 +1,7 @@
 import type { Block } from '../evnode/block.ts'
 import type { LogEvent } from '../evnode/log/logs.ts'
-import { orNull } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { orNull } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** A block with its time as a number. */
 export type ReadBlock = Block & { readonly timeMs: number }

@@ -1,7 +1,7 @@
-import type { SeenChain } from '../step/facts.ts'
-import { until } from '../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../step/step.ts'
-import type { Downtime } from '../step/window-figures.ts'
+import type { SeenChain } from '../step-kit/facts.ts'
+import { until } from '../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../step-kit/step.ts'
+import type { Downtime } from '../step-kit/window-figures.ts'
 import { blocksBetween, type ReadBlock, readBlock } from './blocks.ts'
 import { stallMs } from './gaps.ts'
 

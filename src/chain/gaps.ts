@@ -1,4 +1,4 @@
-import type { Downtime } from '../step/window-figures.ts'
+import type { Downtime } from '../step-kit/window-figures.ts'
 
 /** A block's own time, epoch ms; null when no node gives it. */
 export type TimeOf = (height: number) => Promise<number | null>

@@ -1,5 +1,5 @@
-import type { Head } from '../step/facts.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import type { Head } from '../step-kit/facts.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** Head height by GetState; null when the node does not answer. */
 export async function heightOf(context: CommonContext, host: Host): Promise<number | null> {

@@ -1,5 +1,5 @@
-import type { SeenChain } from '../step/facts.ts'
-import type { StepContext } from '../step/step.ts'
+import type { SeenChain } from '../step-kit/facts.ts'
+import type { StepContext } from '../step-kit/step.ts'
 
 /**
  * How long a lazy chain without transactions makes no block, ms; 0 for any other chain. The time counts from the

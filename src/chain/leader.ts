@@ -1,5 +1,5 @@
-import { orNull } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { orNull } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** undefined where none of these says that it leads, or several do. */
 export async function leaderAmong(context: CommonContext, hosts: readonly Host[]): Promise<Host | undefined> {

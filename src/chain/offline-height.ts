@@ -3,8 +3,8 @@ import { WhyNot } from '../base/why-not.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../evnode/store/store.ts'
 import { asServiceUser, type KnowsUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import { runCommand, stuck } from '../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../step/step.ts'
+import { runCommand, stuck } from '../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../step-kit/step.ts'
 
 /** Asks a stopped store for its height, as its service user. */
 export const heightQuestion = (context: KnowsUser, spec: NodeSpec): Command['argv'] =>

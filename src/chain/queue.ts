@@ -10,8 +10,8 @@ import {
 import { tableHeadBytes } from '../evnode/store/table.ts'
 import { readRanges } from '../host/files/read-ranges.ts'
 import { lockDir } from '../host/files/tree.ts'
-import { runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** How many transactions wait in a store's queue, or why that is not known. */
 export type Queued = number | (Unknown & { /** The survey had failed too. */ readonly wasForeseen?: true })

@@ -4,7 +4,7 @@
 import { reads, script } from '../base/command.ts'
 import type { NodeRpc, RpcOptions } from '../evnode/rpc/rpc.ts'
 import { raftLogName } from '../evnode/store/raft-heights.ts'
-import type { Host } from '../step/step.ts'
+import type { Host } from '../step-kit/step.ts'
 
 /** A node that has named its role is asked directly for so long, so that a wait for members starts no process. */
 const trustedMs = 10_000

@@ -2,8 +2,8 @@
 // evha speaks no gRPC, so it knows only whether that endpoint takes a connection.
 import type { TxSigner } from '../evnode/config/config.ts'
 import { isOpen } from '../host/links.ts'
-import { blocks, type Finding, notes } from '../step/finding.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { blocks, type Finding, notes } from '../step-kit/finding.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 export interface SignerAnswer {
   /** Without a scheme, a login or a path. */

@@ -1,5 +1,5 @@
 // Which findings a command answers for. The printed cure decides, so a new finding needs no entry here.
-import { everyNode, type Finding } from '../step/finding.ts'
+import { everyNode, type Finding } from '../step-kit/finding.ts'
 import { absences } from './verdict.ts'
 
 /** A command that has done its work on a cluster. */

@@ -1,4 +1,4 @@
-import { blocks, everyNode, type Finding, notes, warns } from '../step/finding.ts'
+import { blocks, everyNode, type Finding, notes, warns } from '../step-kit/finding.ts'
 import { limitsAfter } from './kept-limits.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'

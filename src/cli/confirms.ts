@@ -1,7 +1,7 @@
 import { usage } from '../base/errors.ts'
 import { procedures } from '../run/procedures/all.ts'
 import { nearestKey } from '../runbook/nearest-key.ts'
-import { risks } from '../step/risk.ts'
+import { risks } from '../step-kit/risk.ts'
 
 /**
  * The words for `--confirm`: a gate of a procedure; `forward`, which chooses the cluster at the gates of a rollback;

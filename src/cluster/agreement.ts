@@ -1,8 +1,8 @@
 import { departures } from '../evnode/config/agreement.ts'
 import { changedTogether } from '../evnode/config/may-differ.ts'
 import { configOn } from '../host/systemd/started-node.ts'
-import { orNull, stuck } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { orNull, stuck } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /**
  * Throws while a follower would not continue the chain on DA. Raft chooses the next leader, so a planned hand-over needs

@@ -1,8 +1,8 @@
 import { askClient, type Reference, standOf } from '../evm/client-state.ts'
 import { clientOn, executionOn } from '../evm/execution.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
-import type { ClientStand, ClientStands } from '../step/facts.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import type { ClientStand, ClientStands } from '../step-kit/facts.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 const timeoutMs = 3_000
 

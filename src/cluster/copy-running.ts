@@ -8,8 +8,8 @@ import { storeTree } from '../host/files/tree.ts'
 import { dropSnapshot, snapshotTree } from '../host/listing/snapshot.ts'
 import { serviceUser } from '../host/service-user.ts'
 import { syncStore } from '../host/transfer/store.ts'
-import { onEach, runOk, stuck } from '../step/run-command.ts'
-import { fact, type Host } from '../step/step.ts'
+import { onEach, runOk, stuck } from '../step-kit/run-command.ts'
+import { fact, type Host } from '../step-kit/step.ts'
 import { probeMembers } from './members.ts'
 
 // Copies the store of a running member from a snapshot. No member is stopped for it, so the quorum keeps all its members.

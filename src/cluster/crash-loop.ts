@@ -9,8 +9,8 @@ import { whyNotStarted } from '../host/systemd/start-failure.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
 import { isUp, type UnitState } from '../host/systemd/systemd.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
-import { orNull, stretched } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { orNull, stretched } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** A node that ends this often with one error does not come up by itself. */
 const endsMax = 3

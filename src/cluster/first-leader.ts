@@ -1,6 +1,6 @@
 import { restartUnit } from '../host/systemd/systemd.ts'
-import { runOk } from '../step/run-command.ts'
-import type { Host, StepContext } from '../step/step.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { Host, StepContext } from '../step-kit/step.ts'
 import { type Stopping, withoutIntake } from '../traffic/intake.ts'
 import { beforeLeaderLeaves, leaderMissesDa } from './da-turns.ts'
 

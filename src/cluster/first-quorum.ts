@@ -1,7 +1,7 @@
 import { heightOf } from '../chain/head.ts'
 import { orLeftToOperator, type Restoring, restoreTried } from '../host/start-files/start-files.ts'
-import { onEach, runOk, until } from '../step/run-command.ts'
-import type { Host, NodesContext } from '../step/step.ts'
+import { onEach, runOk, until } from '../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../step-kit/step.ts'
 import { refusingLoops } from './crash-loop.ts'
 
 export interface QuorumWait {

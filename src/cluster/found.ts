@@ -14,9 +14,9 @@ import { type NodeFiles, readNodeFiles } from '../host/systemd/started-node.ts'
 import { isUp } from '../host/systemd/systemd.ts'
 import { genesisPath } from '../host/systemd/unit-files.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
-import type { SeenChain } from '../step/facts.ts'
-import { runOk, until } from '../step/run-command.ts'
-import type { CommonContext, Host, NodesContext } from '../step/step.ts'
+import type { SeenChain } from '../step-kit/facts.ts'
+import { runOk, until } from '../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../step-kit/step.ts'
 import { type RunningCluster, waitUntilHealthy } from './healthy.ts'
 
 /** A running cluster as its nodes report it, however it was made. Plain JSON, because it goes into the journal. */

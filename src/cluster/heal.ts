@@ -1,7 +1,7 @@
 import { memberNeverIn } from '../evnode/log/errors.ts'
 import { killForGood, startAgain } from '../host/systemd/systemd.ts'
-import { runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import { explainStatus, type MemberStatus, readLastFatalError } from './members.ts'
 import { daWaitMs } from './start.ts'
 

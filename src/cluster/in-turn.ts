@@ -1,4 +1,4 @@
-import { fact, type Host, type StepContext } from '../step/step.ts'
+import { fact, type Host, type StepContext } from '../step-kit/step.ts'
 import { clusterOf, type FoundCluster } from './found.ts'
 import type { RunningCluster } from './healthy.ts'
 import type { Turn } from './turn.ts'

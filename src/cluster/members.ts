@@ -4,8 +4,8 @@ import { lastFatalError } from '../evnode/log/logs.ts'
 import { eventsIn } from '../host/systemd/log.ts'
 import type { UnitState } from '../host/systemd/systemd.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
-import { stretched } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { stretched } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** A follower applies a block some moments after its leader; one that is this far behind is falling back. */
 const behindMaxMs = 10_000

@@ -1,6 +1,6 @@
 import type { MeshFact } from '../evm/mesh/facts.ts'
 import { flawsOf, type MeshOptions, makeMesh, notesOf } from '../evm/mesh/mesh.ts'
-import type { NodesContext } from '../step/step.ts'
+import type { NodesContext } from '../step-kit/step.ts'
 import { clusterOf, type FoundCluster } from './found.ts'
 
 /** The mesh of a cluster that runs already, so evha reports a flaw and continues. Empty on a chain without clients. */

@@ -3,8 +3,8 @@
 import { heightOf } from '../chain/head.ts'
 import { guardStatusOn } from '../host/guard/guard-status.ts'
 import { holdBarriers } from '../host/guard/member-guard.ts'
-import { onEach, orNull, runCommand, runOk, stuck, until } from '../step/run-command.ts'
-import type { Host, NodesContext } from '../step/step.ts'
+import { onEach, orNull, runCommand, runOk, stuck, until } from '../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../step-kit/step.ts'
 import { stopForGood } from './stop.ts'
 
 /** A leader may be caught between its two barriers, where its log does not show whether it executes a block. */

@@ -5,8 +5,8 @@ import { changes, reads, script } from '../base/command.ts'
 import { guardStatusOn } from '../host/guard/guard-status.ts'
 import { guardFiles, handOver } from '../host/guard/member-guard.ts'
 import { provedOn, recordProved } from '../host/guard/proved-builds.ts'
-import { runOk, stuck, until } from '../step/run-command.ts'
-import type { CommonContext, Host, NodesContext } from '../step/step.ts'
+import { runOk, stuck, until } from '../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../step-kit/step.ts'
 import { holdUntil, type Stopping, withoutIntake } from '../traffic/intake.ts'
 
 /** A member that lacks the newest entry loses its election. */

@@ -4,8 +4,8 @@ import { heightOf } from '../chain/head.ts'
 import type { LogEvent } from '../evnode/log/logs.ts'
 import { membersInSnapshots } from '../evnode/store/raft-members.ts'
 import { highestInRaftLogOf } from '../host/raft-heights.ts'
-import { runOk, until } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { runOk, until } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import { highestHead, isIn, type MemberStatus } from './members.ts'
 
 /** Four blocks with their barriers (node.md: Raft log). */

@@ -1,6 +1,6 @@
 import { rethrowUnless } from '../base/errors.ts'
-import { stuck } from '../step/run-command.ts'
-import type { Host } from '../step/step.ts'
+import { stuck } from '../step-kit/run-command.ts'
+import type { Host } from '../step-kit/step.ts'
 
 /**
  * Does the work on every host that answers and names the others. A silent host counts as running Raft, so fewer than a

@@ -3,7 +3,7 @@ import { settingVariables } from '../evnode/unit/environment.ts'
 import { flagOverrides, nodeCommand } from '../evnode/unit/unit.ts'
 import type { NodeFiles } from '../host/systemd/started-node.ts'
 import { configPath } from '../host/systemd/unit-files.ts'
-import type { Host } from '../step/step.ts'
+import type { Host } from '../step-kit/step.ts'
 
 /**
  * Throws EvhaError 'blocked' when a flag or a variable of the unit overrides one of these settings, because evnode.yaml

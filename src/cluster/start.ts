@@ -6,9 +6,9 @@ import { listenerText } from '../host/sockets.ts'
 import { type Restoring, restoreTried } from '../host/start-files/start-files.ts'
 import { type MemberStart, otherStamp, startMember } from '../host/systemd/start-member.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import type { NodeStart } from '../step/facts.ts'
-import { runCommand, runOk, stuck, until } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import type { NodeStart } from '../step-kit/facts.ts'
+import { runCommand, runOk, stuck, until } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 const startTimeoutMs = 20_000
 /** A store opens this many times slower from the disk than from memory (node.md: Opening a store). */

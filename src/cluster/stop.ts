@@ -1,7 +1,7 @@
 import { isUp, killUnit, stopUnit } from '../host/systemd/systemd.ts'
 import { isUnitUp, unitStateOn } from '../host/systemd/unit-state.ts'
-import { runOk, stuck, until } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { runOk, stuck, until } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /**
  * Stops the unit of a member and proves it stopped. SIGKILL is fine, because the others have what its store could lose.

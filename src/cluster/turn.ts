@@ -1,9 +1,9 @@
 import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
 import { headOf } from '../chain/head.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
-import type { Head } from '../step/facts.ts'
-import { stuck } from '../step/run-command.ts'
-import type { CommonContext, Host, NodesContext } from '../step/step.ts'
+import type { Head } from '../step-kit/facts.ts'
+import { stuck } from '../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../step-kit/step.ts'
 import { refuseStopWithoutReturn } from './member/start-needs.ts'
 
 /** The node whose turn it is, in a procedure that takes one node after the other. */

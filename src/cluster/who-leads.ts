@@ -1,6 +1,6 @@
 import { lastProduced } from '../chain/blocks.ts'
 import { eventsSinceStart } from '../evm/client-log.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import { highestHead, type MemberStatus } from './members.ts'
 
 /** Enough lines of a leader's log to contain its last block. */

@@ -1,8 +1,8 @@
 import { sizeInWords } from '../base/byte-words.ts'
 import { inspectResources } from '../host/inspect.ts'
 import { roomBytes } from '../host/resources.ts'
-import { orNull } from '../step/run-command.ts'
-import type { CommonContext } from '../step/step.ts'
+import { orNull } from '../step-kit/run-command.ts'
+import type { CommonContext } from '../step-kit/step.ts'
 import { isIn, type MemberStatus, readLastFatalError } from './members.ts'
 
 /** A healthy member is in by then, so the cause is looked for from this time on, and this often. */

@@ -1,7 +1,7 @@
 import { median } from '../base/median.ts'
 import { replayMsPerBlock } from '../evnode/execution.ts'
-import type { ClientStands } from '../step/facts.ts'
-import type { Replay } from '../step/window-figures.ts'
+import type { ClientStands } from '../step-kit/facts.ts'
+import type { Replay } from '../step-kit/window-figures.ts'
 import type { WarmUpContext } from './warm-up/facts.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { Host, StepContext } from '../step/step.ts'
+import type { Host, StepContext } from '../step-kit/step.ts'
 import { executionOf } from './execution.ts'
 
 /** For one question to a client on its own host. */

@@ -1,7 +1,7 @@
 // Tells two builds of ev-reth apart. Its version names only reth, so releases that compute different blocks may have the same one.
 import { reads, script } from '../base/command.ts'
-import { orNull, runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { orNull, runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import type { RunningClient } from './install/running-client.ts'
 
 export interface ClientProgram {

@@ -2,8 +2,8 @@
 
 import { queuedSenders } from '../evnode/client-rules.ts'
 import { isObject } from '../evnode/json.ts'
-import { type Finding, warns } from '../step/finding.ts'
-import type { CommonContext } from '../step/step.ts'
+import { type Finding, warns } from '../step-kit/finding.ts'
+import type { CommonContext } from '../step-kit/step.ts'
 import { askClientAdmin, type MeshClient } from './mesh/survey.ts'
 
 /** A block or a transaction reaches every client within this time. */

@@ -9,9 +9,9 @@ import {
   printedOf,
   unwindFlag,
 } from '../host/client/process.ts'
-import { type Finding, notes, warns } from '../step/finding.ts'
-import { runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { type Finding, notes, warns } from '../step-kit/finding.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import { clientOn } from './execution.ts'
 
 /** The flags of a client that matter after a crash of it or its node (node.md: ev-reth). */
@@ -81,16 +81,14 @@ function withCommand(byHand: string, starts: Starts): string {
 function poolFindings(starts: Starts): Finding[] {
   const names = Object.keys(starts).filter((name) => starts[name]?.poolChanges !== undefined)
   const changes = new Set(names.flatMap((name) => starts[name]?.poolChanges ?? []))
-  return names
-    .slice(0, 1)
-    .map((first) =>
-      warns('client-drops-gossip', first, {
-        what: `not every transaction passes between the execution clients (${names.join(', ')})`,
-        why: `of ${burst} that one sender gives to a follower's client, some may wait there until that member leads`,
-        cure: withCommand(`start ev-reth ${[...changes].join(', and ')}`, starts),
-        evidence: 'the command line of the client',
-      }),
-    )
+  return names.slice(0, 1).map((first) =>
+    warns('client-drops-gossip', first, {
+      what: `not every transaction passes between the execution clients (${names.join(', ')})`,
+      why: `of ${burst} that one sender gives to a follower's client, some may wait there until that member leads`,
+      cure: withCommand(`start ev-reth ${[...changes].join(', and ')}`, starts),
+      evidence: 'the command line of the client',
+    }),
+  )
 }
 
 /** The same asked of a host. */
@@ -118,29 +116,25 @@ export function startFindings(starts: Starts, keepsOut = warns): Finding[] {
           evidence: `the guard hands the lead over; if no member can take it, the node asks its client again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
         }),
       ),
-    ...short
-      .slice(0, 1)
-      .map((first) =>
-        notes('client-loses-blocks', first, {
-          what: `an execution client that is killed loses its newest blocks (${short.join(', ')})`,
-          why: 'its node ends, starts again and replays them to it; with the defaults of ev-reth 0.7.0 and later they are about 50',
-          cure: withCommand(
-            `to keep those blocks, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
-            starts,
-          ),
-          evidence: 'the command line of the client: it keeps its newest blocks in memory',
-        }),
-      ),
-    ...stuck
-      .slice(0, 1)
-      .map((first) =>
-        keepsOut('client-cannot-go-back', first, {
-          what: `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
-          why: 'that happens when a leader fails in the middle of a block; its node then halts at each start, and the cluster has one member less',
-          cure: withCommand(`start ev-reth with ${backFlag}`, starts),
-          evidence: 'the command line of the client lacks that flag',
-        }),
-      ),
+    ...short.slice(0, 1).map((first) =>
+      notes('client-loses-blocks', first, {
+        what: `an execution client that is killed loses its newest blocks (${short.join(', ')})`,
+        why: 'its node ends, starts again and replays them to it; with the defaults of ev-reth 0.7.0 and later they are about 50',
+        cure: withCommand(
+          `to keep those blocks, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
+          starts,
+        ),
+        evidence: 'the command line of the client: it keeps its newest blocks in memory',
+      }),
+    ),
+    ...stuck.slice(0, 1).map((first) =>
+      keepsOut('client-cannot-go-back', first, {
+        what: `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
+        why: 'that happens when a leader fails in the middle of a block; its node then halts at each start, and the cluster has one member less',
+        cure: withCommand(`start ev-reth with ${backFlag}`, starts),
+        evidence: 'the command line of the client lacks that flag',
+      }),
+    ),
     ...Object.keys(starts)
       .filter((name) => starts[name]?.unwinds)
       .map((name) =>
@@ -151,16 +145,13 @@ export function startFindings(starts: Starts, keepsOut = warns): Finding[] {
           evidence: 'the command line of the client has that flag',
         }),
       ),
-    ...deaf
-      .slice(0, 1)
-      .map((first) =>
-        notes('client-misses-pool', first, {
-          what: `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
-          why: 'if its node is the leader, those transactions and later ones of the same senders wait until another node leads',
-          cure: withCommand(`start ev-reth with ${networkSwitches.hearsAtOnce}`, starts),
-          evidence:
-            'the command line of the client lacks that flag: it ignores its peers until its next block',
-        }),
-      ),
+    ...deaf.slice(0, 1).map((first) =>
+      notes('client-misses-pool', first, {
+        what: `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
+        why: 'if its node is the leader, those transactions and later ones of the same senders wait until another node leads',
+        cure: withCommand(`start ev-reth with ${networkSwitches.hearsAtOnce}`, starts),
+        evidence: 'the command line of the client lacks that flag: it ignores its peers until its next block',
+      }),
+    ),
   ]
 }

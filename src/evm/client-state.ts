@@ -1,8 +1,8 @@
 import { rethrowIfStopped } from '../base/errors.ts'
 import type { ExecutionBlock, ExecutionRpc } from '../evnode/rpc/execution-rpc.ts'
 import type { Answer, Missing } from '../evnode/rpc/rpc.ts'
-import type { ClientStand, ClientStands } from '../step/facts.ts'
-import type { CommonContext } from '../step/step.ts'
+import type { ClientStand, ClientStands } from '../step-kit/facts.ts'
+import type { CommonContext } from '../step-kit/step.ts'
 
 /** A client's answers to two questions. */
 export interface ClientSaid {

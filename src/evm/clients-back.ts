@@ -1,5 +1,5 @@
-import type { ClientStand, ClientStands, ClientsBack } from '../step/facts.ts'
-import type { Host, StepContext } from '../step/step.ts'
+import type { ClientStand, ClientStands, ClientsBack } from '../step-kit/facts.ts'
+import type { Host, StepContext } from '../step-kit/step.ts'
 import { eventsSinceStart, takenBackIn } from './client-log.ts'
 import { askClient, silence } from './client-state.ts'
 import { clientOf, executionOf } from './execution.ts'

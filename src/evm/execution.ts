@@ -3,8 +3,8 @@ import { type ExecutionRpc, executionRpc } from '../evnode/rpc/execution-rpc.ts'
 import { type UrlTarget, urlTarget, withoutLogin } from '../evnode/rpc/json-rpc.ts'
 import type { Open } from '../evnode/rpc/rpc.ts'
 import type { NodeCommand } from '../evnode/unit/unit.ts'
-import type { SeenChain } from '../step/facts.ts'
-import type { ClientContext, CommonContext, Host, StepContext } from '../step/step.ts'
+import type { SeenChain } from '../step-kit/facts.ts'
+import type { ClientContext, CommonContext, Host, StepContext } from '../step-kit/step.ts'
 
 /** A node's client, by its own entry in the runbook, or the flags of the sequencer's unit. */
 export const clientOn = ({ spec }: Host, client: ExecutionClient): ExecutionClient => ({

@@ -2,9 +2,9 @@ import { type Command, changes, sh } from '../base/command.ts'
 import { WhyNot } from '../base/why-not.ts'
 import { heightQuestion } from '../chain/offline-height.ts'
 import type { KnowsUser } from '../host/service-user.ts'
-import type { SeenChain } from '../step/facts.ts'
-import { onEach, orNull, runCommand, whyIn } from '../step/run-command.ts'
-import type { ClientContext, Host, StepContext } from '../step/step.ts'
+import type { SeenChain } from '../step-kit/facts.ts'
+import { onEach, orNull, runCommand, whyIn } from '../step-kit/run-command.ts'
+import type { ClientContext, Host, StepContext } from '../step-kit/step.ts'
 import { clientOf } from './execution.ts'
 
 // ev-reth keeps a block that its node's store lacks, and builds on that block's state (node.md: ev-reth). A member's guard takes

@@ -5,9 +5,9 @@ import { isIP } from 'node:net'
 import { type Command, reads } from '../base/command.ts'
 import { isLoopback, isPrivate } from '../evnode/config/listeners.ts'
 import { parseAddress } from '../runbook/address.ts'
-import { blocks, type Finding } from '../step/finding.ts'
-import { runCommand, whyIn } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { blocks, type Finding } from '../step-kit/finding.ts'
+import { runCommand, whyIn } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import { unmeasuredFindings } from './measured.ts'
 
 export interface OwnAddress {

@@ -1,8 +1,8 @@
 import { reads, script } from '../base/command.ts'
 import { configValues } from '../evnode/config/text.ts'
 import { defaultsIn } from '../evnode/config/unknown.ts'
-import { runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** A node's binary as its host sees it. */
 export interface Binary {

@@ -1,8 +1,8 @@
 import { reads, script } from '../base/command.ts'
 import { homeFiles } from '../evnode/home.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import { runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 export const inspectSize = ({ home }: Pick<NodeSpec, 'home'>) =>
   reads(

@@ -5,8 +5,8 @@ import { isLoopback } from '../evnode/config/listeners.ts'
 import type { Remote } from '../remote/remote.ts'
 import { hostPort } from '../runbook/address.ts'
 import type { HostPort } from '../runbook/words.ts'
-import { stretched } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { stretched } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import type { Unmeasured } from './measured.ts'
 
 /** A dropped packet gets no answer; a reachable host answers or refuses at once. */

@@ -1,4 +1,4 @@
-import { blocks, type Finding } from '../step/finding.ts'
+import { blocks, type Finding } from '../step-kit/finding.ts'
 
 /** A probe that failed. It says nothing about its subject. */
 export interface Unmeasured {

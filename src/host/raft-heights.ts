@@ -1,6 +1,6 @@
 import type { Range, ReadRanges } from '../evnode/store/bolt.ts'
 import { highestInRaftLog, raftLogName } from '../evnode/store/raft-heights.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 import { readRanges } from './files/read-ranges.ts'
 
 /** The most to read of a file at once, because only entries are needed, not blocks. */

@@ -1,6 +1,6 @@
 import type { Command } from '../base/command.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import { fact, type StepContext } from '../step/step.ts'
+import { fact, type StepContext } from '../step-kit/step.ts'
 
 /** What laying a member needs from the first inspection of the hosts, in every procedure. */
 export interface MemberFacts {

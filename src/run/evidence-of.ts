@@ -1,6 +1,6 @@
 import type { SignedTwice } from '../machine/context.ts'
-import type { ClientStand, ClientStands, Replayed } from '../step/facts.ts'
-import type { Replay } from '../step/window-figures.ts'
+import type { ClientStand, ClientStands, Replayed } from '../step-kit/facts.ts'
+import type { Replay } from '../step-kit/window-figures.ts'
 import { membersLeft } from '../steps/migrate/abort/return-decision.ts'
 import type { MigrationFacts } from '../steps/migrate/facts.ts'
 import { replayInWords } from '../steps/migrate/gates/prediction.ts'

@@ -4,7 +4,7 @@ import { sshRoute } from '../remote/ssh/route.ts'
 import { openSsh } from '../remote/ssh/ssh.ts'
 import type { PassphraseOf } from '../remote/ssh/target.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
-import type { Host } from '../step/step.ts'
+import type { Host } from '../step-kit/step.ts'
 
 /** A connection to each node of the runbook, made at its first use. `note` receives every command. */
 export async function openHosts(

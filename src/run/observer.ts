@@ -1,7 +1,7 @@
 import type { Failure } from '../base/errors.ts'
 import type { Question } from '../machine/context.ts'
 import type { RunMachine, StateView } from '../machine/decider.ts'
-import type { Detail } from '../step/step.ts'
+import type { Detail } from '../step-kit/step.ts'
 
 /** Receives the events of a run: the terminal, plain lines, or a test. Must not throw or block. */
 export interface Observer {

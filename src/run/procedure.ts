@@ -3,7 +3,7 @@ import type { JournalRecord } from '../journal/record.ts'
 import type { RunContext } from '../machine/context.ts'
 import type { RunMachine } from '../machine/decider.ts'
 import type { Provable } from '../machine/proof/prove.ts'
-import type { Step, StepContext, Steps } from '../step/step.ts'
+import type { Step, StepContext, Steps } from '../step-kit/step.ts'
 import type { Figures } from './api.ts'
 import type { Evidence } from './evidence-of.ts'
 

@@ -6,7 +6,7 @@ import { type NodeRpc, nodeRpc, type RpcOptions } from '../evnode/rpc/rpc.ts'
 import type { AuditEntry } from '../remote/audit.ts'
 import type { PassphraseOf } from '../remote/ssh/target.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
-import type { Host } from '../step/step.ts'
+import type { Host } from '../step-kit/step.ts'
 import { type Clock, realClock } from './clock.ts'
 import { openHosts } from './hosts.ts'
 

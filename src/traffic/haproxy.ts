@@ -1,8 +1,8 @@
 import { reads, script } from '../base/command.ts'
 import { labelledLines } from '../host/labelled-lines.ts'
-import { blocks, type Finding, warns } from '../step/finding.ts'
-import { runOk } from '../step/run-command.ts'
-import type { CommonContext, Host } from '../step/step.ts'
+import { blocks, type Finding, warns } from '../step-kit/finding.ts'
+import { runOk } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
 
 /** What a host offers a proxy. */
 export interface Haproxy {

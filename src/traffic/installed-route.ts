@@ -8,8 +8,8 @@ import { everyLabelled } from '../host/labelled-lines.ts'
 import { defaults } from '../runbook/defaults.ts'
 import type { NodePaths, NodeSpec } from '../runbook/node-spec.ts'
 import type { SshLogin } from '../runbook/ssh-login.ts'
-import { onEach, runOk } from '../step/run-command.ts'
-import type { NodesContext } from '../step/step.ts'
+import { onEach, runOk } from '../step-kit/run-command.ts'
+import type { NodesContext } from '../step-kit/step.ts'
 import { forwarded as offeredAs } from './route-units.ts'
 
 /** A proxy in the words of a runbook. */

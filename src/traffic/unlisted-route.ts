@@ -2,9 +2,9 @@ import { drivesClient } from '../evnode/execution.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
 import { sshLogin } from '../runbook/ssh-login.ts'
-import { blocks, everyNode, type Finding } from '../step/finding.ts'
-import { onEach, orNull, runOk } from '../step/run-command.ts'
-import type { Host, NodesContext } from '../step/step.ts'
+import { blocks, everyNode, type Finding } from '../step-kit/finding.ts'
+import { onEach, orNull, runOk } from '../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../step-kit/step.ts'
 import {
   type InstalledProxy,
   inspectRoute,

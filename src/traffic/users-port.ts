@@ -4,9 +4,9 @@ import { isLoopback } from '../evnode/config/listeners.ts'
 import { runsFirewalld, withRule } from '../host/firewall/firewall.ts'
 import { linkTimeoutMs, whyNoLink } from '../host/links.ts'
 import type { Route } from '../runbook/traffic.ts'
-import { type Finding, tried, warns } from '../step/finding.ts'
-import { stretched } from '../step/run-command.ts'
-import type { Host, NodesContext } from '../step/step.ts'
+import { type Finding, tried, warns } from '../step-kit/finding.ts'
+import { stretched } from '../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../step-kit/step.ts'
 
 /** It only warns, because a firewall may admit the users and no member. */
 export async function usersPortFindings(

@@ -1,5 +1,5 @@
-import { until } from '../step/run-command.ts'
-import type { NodesContext } from '../step/step.ts'
+import { until } from '../step-kit/run-command.ts'
+import type { NodesContext } from '../step-kit/step.ts'
 import { type SeenUsers, totalOf } from './facts.ts'
 import { tellProxies } from './proxies.ts'
 import { askProxy, countFor } from './proxy-socket.ts'

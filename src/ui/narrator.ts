@@ -1,7 +1,7 @@
 import type { Failure } from '../base/errors.ts'
 import type { StateView } from '../machine/decider.ts'
 import type { Observer, OpenWindow } from '../run/observer.ts'
-import type { Detail } from '../step/step.ts'
+import type { Detail } from '../step-kit/step.ts'
 import { widthOf, wrap } from './columns.ts'
 import { duration } from './figures.ts'
 import { printable } from './printable.ts'

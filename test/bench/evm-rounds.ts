@@ -1,7 +1,7 @@
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { windowsIn } from '../../src/run/window/seen-windows.ts'
-import type { Replayed } from '../../src/step/facts.ts'
-import type { Replay, WindowTimes } from '../../src/step/window-figures.ts'
+import type { Replayed } from '../../src/step-kit/facts.ts'
+import type { Replay, WindowTimes } from '../../src/step-kit/window-figures.ts'
 import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 import type { WindowRound } from './window-round.ts'
 

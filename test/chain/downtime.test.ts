@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { downtimeAfter } from '../../src/chain/downtime.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 
 type Context = Parameters<typeof downtimeAfter>[0]
 

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import type { Command } from '../../src/base/command.ts'
-import type { CommonContext, Host } from '../../src/step/step.ts'
+import type { CommonContext, Host } from '../../src/step-kit/step.ts'
 
 /** A host that is this machine, with a node's home. `printed` gets the bytes of each command's output. */
 export function localStore(home: string, printed: number[] = []): [CommonContext, Host] {

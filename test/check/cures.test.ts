@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { concernsOf, standingAfterFix, type Typed } from '../../src/check/cures.ts'
 import { knownFaults } from '../../src/evnode/version.ts'
-import { type Finding, warns } from '../../src/step/finding.ts'
+import { type Finding, warns } from '../../src/step-kit/finding.ts'
 
 const found = (cure: string, id: Finding['id'] = 'da-inclusion-stuck') =>
   warns(id, 'node-2', { what: '--a is 1', why: '', cure, evidence: '' })

@@ -3,7 +3,7 @@ import { membershipFindings } from '../../src/check/rules/membership.ts'
 import { judge } from '../../src/check/verdict.ts'
 import { membersInSnapshots } from '../../src/evnode/store/raft-members.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
-import { blocks } from '../../src/step/finding.ts'
+import { blocks } from '../../src/step-kit/finding.ts'
 import { is, on, snapshotWith } from './snapshot.ts'
 
 const member = (k: number) => `node-${k}@10.0.0.${k}:5001`

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { commitAlone } from '../../src/cluster/raft-state.ts'
-import type { CommonContext } from '../../src/step/step.ts'
+import type { CommonContext } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 

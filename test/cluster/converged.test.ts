@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { WhyNot } from '../../src/base/why-not.ts'
 import { type Expected, inspectCluster, waitUntilConverged } from '../../src/cluster/converged.ts'
 import type { NodeRpc } from '../../src/evnode/rpc/rpc.ts'
-import type { CommonContext, Host } from '../../src/step/step.ts'
+import type { CommonContext, Host } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 

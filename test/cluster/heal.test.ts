@@ -4,7 +4,7 @@ import type { Command } from '../../src/base/command.ts'
 import { Healer } from '../../src/cluster/heal.ts'
 import { probeMembers } from '../../src/cluster/members.ts'
 import type { NodeRpc } from '../../src/evnode/rpc/rpc.ts'
-import type { CommonContext, Host } from '../../src/step/step.ts'
+import type { CommonContext, Host } from '../../src/step-kit/step.ts'
 import { recording } from '../remote/recording.ts'
 import { unreachable } from '../unreachable.ts'
 

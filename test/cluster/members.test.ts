@@ -7,7 +7,7 @@ import {
   readLastFatalError,
 } from '../../src/cluster/members.ts'
 import type { NodeRpc } from '../../src/evnode/rpc/rpc.ts'
-import type { CommonContext, Host, StepContext } from '../../src/step/step.ts'
+import type { CommonContext, Host, StepContext } from '../../src/step-kit/step.ts'
 import { recording } from '../remote/recording.ts'
 import { unreachable } from '../unreachable.ts'
 

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { proveHold, unprovedAmong } from '../../src/cluster/prove-hold.ts'
 import { provedOn } from '../../src/host/guard/proved-builds.ts'
-import type { NodesContext } from '../../src/step/step.ts'
+import type { NodesContext } from '../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 

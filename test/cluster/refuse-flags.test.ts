@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { refuseFlags } from '../../src/cluster/refuse-flags.ts'
 import { parseUnit } from '../../src/evnode/unit/unit.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
 
 const host = { spec: nodeIn('/srv') } as Host

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { tryGuardOnNewBuild, tryGuardOnPresentBuild } from '../../src/cluster/member/version/try-guard.ts'
 import { provedOn } from '../../src/host/guard/proved-builds.ts'
-import type { StepContext } from '../../src/step/step.ts'
+import type { StepContext } from '../../src/step-kit/step.ts'
 import type { RestartFacts } from '../../src/steps/restart/facts.ts'
 import { needsLiveTest } from '../../src/steps/restart/test-guard.ts'
 import { locally, nodeIn, scratch } from '../host/locally.ts'

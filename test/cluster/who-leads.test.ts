@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { MemberStatus } from '../../src/cluster/members.ts'
 import { whoLeads } from '../../src/cluster/who-leads.ts'
-import type { StepContext } from '../../src/step/step.ts'
+import type { StepContext } from '../../src/step-kit/step.ts'
 import { recording } from '../remote/recording.ts'
 
 const context = { signal: undefined } as unknown as StepContext

@@ -23,8 +23,8 @@ import {
 } from '../../src/evnode/da.ts'
 import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import type { Answer } from '../../src/evnode/rpc/rpc.ts'
-import type { FindingId } from '../../src/step/finding-ids.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { FindingId } from '../../src/step-kit/finding-ids.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
 
 interface SetUp {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { replayAt, tooFarBehind } from '../../src/evm/client-behind.ts'
-import type { ClientStands } from '../../src/step/facts.ts'
-import type { SeenWindows } from '../../src/step/window-figures.ts'
+import type { ClientStands } from '../../src/step-kit/facts.ts'
+import type { SeenWindows } from '../../src/step-kit/window-figures.ts'
 import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 
 const why = (lacks: number, msPerBlock: number | null = null, seen: readonly SeenWindows[] = []) =>

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
 import { restartClient } from '../../src/evm/upgrade/restart-client.ts'
 import { usualClient } from '../../src/evnode/execution.ts'
-import type { CommonContext } from '../../src/step/step.ts'
+import type { CommonContext } from '../../src/step-kit/step.ts'
 import { shimmedHost } from './shimmed-host.ts'
 
 const context = { run: 'r', dryRun: false, signal: new AbortController().signal } as CommonContext

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { clientStart, clientStartedMs, startFindings } from '../../src/evm/client-start.ts'
 import { clientProcess, findClients, publishedPort } from '../../src/host/client/process.ts'
-import { blocks } from '../../src/step/finding.ts'
+import { blocks } from '../../src/step-kit/finding.ts'
 import { poolRows } from '../../src/steps/migrate/gates/join-pools.ts'
 import { locally } from '../host/locally.ts'
 

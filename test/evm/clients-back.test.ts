@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { takenBackIn } from '../../src/evm/client-log.ts'
 import { clientsBack } from '../../src/evm/clients-back.ts'
 import { readLog } from '../../src/evnode/log/logs.ts'
-import type { StepContext } from '../../src/step/step.ts'
+import type { StepContext } from '../../src/step-kit/step.ts'
 import { executionHosts, type TestClient } from '../steps/execution-hosts.ts'
 
 // The node's own lines (block/internal/common/replay.go).

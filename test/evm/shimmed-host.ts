@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { connect } from 'node:net'
 import { dirname, join } from 'node:path'
 import { runLocal } from '../../src/remote/local.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { nodeIn, scratch } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 

@@ -27,6 +27,7 @@ import {
   releaseIn,
   shown,
 } from '../../src/evnode/client-rules.ts'
+import { seenFromHost } from '../../src/evnode/compose/seen-from-host.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import {
   addressFor,
@@ -86,7 +87,6 @@ import { askEngine, executionRpc } from '../../src/evnode/rpc/execution-rpc.ts'
 import { urlTarget, withoutLogin } from '../../src/evnode/rpc/json-rpc.ts'
 import { replyReader } from '../../src/evnode/rpc/pipelined.ts'
 import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
-import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
 import { openKey, passphraseIn, sealKey } from '../../src/evnode/signer-key.ts'
 import { firstVersionIn } from '../../src/evnode/store/memtable-log.ts'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
+import { seenFromHost } from '../../src/evnode/compose/seen-from-host.ts'
 import { readConfig } from '../../src/evnode/config/config.ts'
 import { type Container, homeIn } from '../../src/evnode/container.ts'
-import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 
 const volume = { source: '/var/lib/docker/volumes/chain_data/_data', destination: '/root/.evm' }
 

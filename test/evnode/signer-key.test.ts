@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { publicKeyOfSeed } from '../../src/evnode/peer-id.ts'
 import { openKey, sealKey } from '../../src/evnode/signer-key.ts'
-import type { RemoteOps } from '../../src/step/remote-ops.ts'
+import type { RemoteOps } from '../../src/step-kit/remote-ops.ts'
 import { readNewPassphrase } from '../../src/steps/restart/new-passphrase.ts'
 
 const real = readFileSync(join(import.meta.dirname, '../fixtures/evnode/homes/node-1/signer.json'), 'utf8')

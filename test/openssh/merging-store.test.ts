@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { copyRunning } from '../../src/cluster/copy-running.ts'
 import { largeFileBytes } from '../../src/host/transfer/read-parts.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { noSshd } from './openssh.ts'
 import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
 

@@ -10,7 +10,7 @@ import { copyPass } from '../../src/host/copy/store-pass.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { realOps } from '../../src/run/state/remote-ops.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
-import type { Host, StepContext } from '../../src/step/step.ts'
+import type { Host, StepContext } from '../../src/step-kit/step.ts'
 import { makeKey, type Sshd, startSshd } from './openssh.ts'
 
 interface Ground {

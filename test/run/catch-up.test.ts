@@ -12,7 +12,7 @@ import { runDirOn } from '../../src/run/hold/run-lease.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { beginRun, closeRun, type OpenRun, reopenRun } from '../../src/run/state/open-run.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { type LocalHost, localHosts } from '../journal/local-host.ts'
 import { scratch } from '../journal/scratch.ts'
 

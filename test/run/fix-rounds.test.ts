@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { inRounds, type Round } from '../../src/operate/check/fix.ts'
 import type { CheckReport, Cure } from '../../src/run/api.ts'
-import { blocks, type Finding } from '../../src/step/finding.ts'
+import { blocks, type Finding } from '../../src/step-kit/finding.ts'
 
 const fixable = (id: Finding['id']): Finding => ({
   ...blocks(id, 'edge', { what: id, why: '', cure: '', evidence: '' }),

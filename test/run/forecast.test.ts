@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Clock } from '../../src/run/clock.ts'
 import { Forecast } from '../../src/run/window/forecast.ts'
-import type { PredictedPart } from '../../src/step/window-figures.ts'
+import type { PredictedPart } from '../../src/step-kit/window-figures.ts'
 import { viewIn } from '../machine/view-in.ts'
 
 const part = (name: PredictedPart['name'], p50Ms: number): PredictedPart => ({

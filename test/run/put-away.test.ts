@@ -12,7 +12,7 @@ import { reportOf, statusOf } from '../../src/run/report/report.ts'
 import type { OpenRun } from '../../src/run/state/open-run.ts'
 import { beginRun, closeRun, reopenRun } from '../../src/run/state/open-run.ts'
 import { realWorld } from '../../src/run/world.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { localHosts } from '../journal/local-host.ts'
 import { storedRun } from './recorded-run.ts'
 

@@ -12,7 +12,7 @@ import {
 import { heldToRehearsal, rehearsedFor } from '../../src/run/state/rehearsed.ts'
 import { subjectOf } from '../../src/run/state/subject.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
-import type { StepContext } from '../../src/step/step.ts'
+import type { StepContext } from '../../src/step-kit/step.ts'
 import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
 import { recording } from '../remote/recording.ts'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { heldToRehearsal } from '../../src/run/state/rehearsed.ts'
 import { subjectOf } from '../../src/run/state/subject.ts'
 import type { LoadedRunbook } from '../../src/runbook/load.ts'
-import { done, type Steps } from '../../src/step/step.ts'
+import { done, type Steps } from '../../src/step-kit/step.ts'
 
 const runbook = { raft: { timing: 'auto' }, nodes: [], path: 'runbook.yaml' } as unknown as LoadedRunbook
 const seen = { binarySha256: 'a', settingsSha256: 'b' }

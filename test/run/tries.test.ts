@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { Failure } from '../../src/base/errors.ts'
 import { viewOf } from '../../src/machine/decider.ts'
 import { Tries } from '../../src/run/drive/tries.ts'
-import type { Host } from '../../src/step/step.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { committed, done, play, start, warm } from '../machine/walk.ts'
 import { unreachable } from '../unreachable.ts'
 

@@ -10,7 +10,7 @@ import type { NodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { proposerAddressOf } from '../../src/evnode/signer.ts'
 import { realClock } from '../../src/run/clock.ts'
 import { Watch } from '../../src/run/window/watch.ts'
-import type { Host, StepContext } from '../../src/step/step.ts'
+import type { Host, StepContext } from '../../src/step-kit/step.ts'
 import { viewIn } from '../machine/view-in.ts'
 
 function keyPair() {

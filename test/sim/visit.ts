@@ -6,7 +6,7 @@ import type { MachineEvent, Meta, RunContext, RunInput, Tag } from '../../src/ma
 import { migrate } from '../../src/machine/proof/migrate.ts'
 import { provable } from '../../src/machine/proof/prove.ts'
 import { procedure } from '../../src/run/procedure.ts'
-import { done, fact, notYet, readsOnly, type Step } from '../../src/step/step.ts'
+import { done, fact, notYet, readsOnly, type Step } from '../../src/step-kit/step.ts'
 
 // The smallest possible procedure: it leaves a card on every host, one after the other.
 

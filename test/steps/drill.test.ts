@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { StepContext } from '../../src/step/step.ts'
+import type { StepContext } from '../../src/step-kit/step.ts'
 import type { DrillFacts } from '../../src/steps/drill/facts.ts'
 import { drillSteps } from '../../src/steps/drill/steps.ts'
 import { strike } from '../../src/steps/drill/strike.ts'

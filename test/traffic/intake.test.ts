@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { NodesContext } from '../../src/step/step.ts'
+import type { NodesContext } from '../../src/step-kit/step.ts'
 import { holdAndSeal, type Pace, withoutIntake, withWalletsAway } from '../../src/traffic/intake.ts'
 import { holdVariable, single } from '../../src/traffic/proxy-config.ts'
 import { proxyPlace } from '../../src/traffic/route-units.ts'

@@ -3,7 +3,7 @@ import type { Command } from '../../src/base/command.ts'
 import { CommandRecorder, dryRun } from '../../src/operate/plan/command-recorder.ts'
 import { printed } from '../../src/remote/printing.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
-import type { Host, NodesContext } from '../../src/step/step.ts'
+import type { Host, NodesContext } from '../../src/step-kit/step.ts'
 import { limitPorts } from '../../src/traffic/member-ports.ts'
 
 const runbook = runbookFromText(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { startFindings } from '../../src/evm/client-start.ts'
-import { warns } from '../../src/step/finding.ts'
+import { warns } from '../../src/step-kit/finding.ts'
 import { plain } from '../../src/ui/style.ts'
 import { checkText } from '../../src/ui/text/check.ts'
 

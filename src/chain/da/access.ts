@@ -5,8 +5,8 @@ import { daTarget, daTrips, isDenied, isReadOnly, isSyncing, isUntrusted, wordsO
 import type { Answer } from '../../evnode/rpc/rpc.ts'
 import { type Build, canPoll, knownVersion } from '../../evnode/version.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step/finding.ts'
-import type { Host } from '../../step/step.ts'
+import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step-kit/finding.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { signerFindings } from '../tx-signer.ts'
 import { askDa, type DaAnswers, type Submitter } from './answers.ts'
 import {

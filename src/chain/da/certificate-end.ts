@@ -2,7 +2,7 @@
 import { opened } from '../../evnode/rpc/exchange.ts'
 import { endInHandshake, handshakeMs } from '../../evnode/rpc/handshake.ts'
 import { urlTarget } from '../../evnode/rpc/json-rpc.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** Epoch ms; null without TLS, and without a handshake. Throws when the host is away. */
 export async function certificateEndsMs(

@@ -4,8 +4,8 @@ import { reads, script } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { daTarget } from '../../evnode/da.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { type DaContext, daBy } from './route.ts'
 
 /** Four connections of this length add 0.2 s to a downtime. */

@@ -1,9 +1,9 @@
 import { dayMs, duration } from '../../base/time-words.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { blocks, type Finding, warns } from '../../step/finding.ts'
-import { orNull } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { blocks, type Finding, warns } from '../../step-kit/finding.ts'
+import { orNull } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 // With forced inclusion each node keeps its own place on DA, and moves it only while it leads (node.md: Forced inclusion).
 

@@ -1,7 +1,7 @@
 import type { DaClient } from '../../evnode/da.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import type { SeenChain } from '../../step/facts.ts'
-import { fact, type Host, type StepContext } from '../../step/step.ts'
+import type { SeenChain } from '../../step-kit/facts.ts'
+import { fact, type Host, type StepContext } from '../../step-kit/step.ts'
 import { answersInOrder } from '../in-order.ts'
 import { type DaContext, daBy } from './route.ts'
 

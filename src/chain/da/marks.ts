@@ -9,8 +9,8 @@ import { firstKeyWithinBytes, firstVersionIn } from '../../evnode/store/memtable
 import { lockDir } from '../../host/files/tree.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk, stretched } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk, stretched } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { type DaContext, daBy } from './route.ts'
 import { SubmittedBlocks } from './submitted-blocks.ts'
 

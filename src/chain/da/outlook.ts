@@ -3,7 +3,7 @@ import { dayMs, duration, hourMs, time } from '../../base/time-words.ts'
 import { feeMin, headerFeesADay, type SubmitPace } from '../../evnode/celestia.ts'
 import { daTarget, hasNoConsensus, wordsOf } from '../../evnode/da.ts'
 import { hostPort } from '../../runbook/address.ts'
-import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
+import { blocks, type Finding, notes, warns } from '../../step-kit/finding.ts'
 import type { DaAnswers } from './answers.ts'
 
 export const cannotSubmit = 'as leader it would make blocks that never reach DA'

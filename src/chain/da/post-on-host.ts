@@ -1,7 +1,7 @@
 import { reads, sh } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { type DaOptions, daTarget } from '../../evnode/da.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 
 /** curl's exit codes for a connection that ends early. */
 const closedCodes = [18, 52, 55, 56]

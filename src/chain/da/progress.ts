@@ -2,8 +2,8 @@ import { duration } from '../../base/time-words.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
-import { orNull, until } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { orNull, until } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** What one member knows of the chain's blocks on DA. */
 export interface DaProgress {

@@ -4,7 +4,7 @@ import { duration } from '../../base/time-words.ts'
 import { hasOwnLogin } from '../../evnode/config/da-polling.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { requestBytesMax } from '../../evnode/da.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { type DaContext, daBy } from './route.ts'
 
 export interface RequestLimit {

@@ -4,8 +4,8 @@ import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { type DaRoute, routeSettings } from '../../evnode/config/da-route.ts'
 import type { DaClient } from '../../evnode/da.ts'
 import { readSecretFile } from '../../host/files/files.ts'
-import { runCommand } from '../../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../step/step.ts'
+import { runCommand } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
 
 export type DaContext = CommonContext & Pick<StepContext, 'da'>
 

@@ -5,7 +5,7 @@ import { addressFor, daAddressKey, isPolled } from '../../evnode/config/da-polli
 import { daTokenKey, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { ownRoute } from './route.ts'
 
 /**

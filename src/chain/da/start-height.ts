@@ -12,8 +12,8 @@ import {
 import type { InstalledFile } from '../../host/files/install-file.ts'
 import { lockDir } from '../../host/files/tree.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { counterOf } from './progress.ts'
 
 // A member reads DA from the height in a file of its host. The height belongs to the store: keep-da-start.sh renews it

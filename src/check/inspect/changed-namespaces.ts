@@ -5,9 +5,9 @@ import type { NodeConfig } from '../../evnode/config/config.ts'
 import { type ConfigFile, readConfigFile } from '../../evnode/config/document.ts'
 import { namespaceKeys } from '../../evnode/da-namespace.ts'
 import { kept } from '../../host/systemd/unit-files.ts'
-import { type Finding, warns } from '../../step/finding.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { type Finding, warns } from '../../step-kit/finding.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 const asNumber = (text: string) => (text === '' ? Number.NaN : Number(text.replace(/^\+Inf$/, 'Infinity')))
 

@@ -2,7 +2,7 @@ import type { DaContext } from '../../chain/da/route.ts'
 import { inspectStalls, lastBlobsOn } from '../../chain/da/stalls.ts'
 import { includedAt, keptStartHeight, startHeightAt } from '../../chain/da/start-height.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { NotChecked } from '../measured.ts'
 import type { DaHeights, DaStart } from '../snapshot.ts'
 

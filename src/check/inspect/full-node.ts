@@ -1,8 +1,8 @@
 // A full node on a member's host has users of its own, who lose it with that host.
 import { findClients, hasOtherPublicClient } from '../../host/client/process.ts'
-import type { SeenChain } from '../../step/facts.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import type { SeenChain } from '../../step-kit/facts.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** evha knows such a full node by its execution client. `execution` has the flags of the host's own node. */
 export async function hasFullNode(

@@ -1,6 +1,6 @@
 import { readProgress } from '../../chain/da/progress.ts'
-import { orNull } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { orNull } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import type { Pulse } from '../watch/readings.ts'
 
 /** Asks a node's RPC, and starts no process on its host. null when the node does not answer. */

@@ -6,8 +6,8 @@ import { fileExists } from '../../host/files/swap.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { unlessUnread } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { unlessUnread } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 
 /**
  * Whether the source, or without it another host, has the files of a finished cluster, and no run has claimed it. Such

@@ -8,9 +8,9 @@ import { everyLabelled } from '../../host/labelled-lines.ts'
 import { exemptionFile, exemptionsDir } from '../../host/packages/needrestart.ts'
 import { reloadUnit } from '../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { type Finding, warns } from '../../step/finding.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
-import type { Host, NodesContext } from '../../step/step.ts'
+import { type Finding, warns } from '../../step-kit/finding.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../../step-kit/step.ts'
 import { proxiesOf } from '../../traffic/proxies.ts'
 
 /** A line of inspect-updates.sh. */

@@ -7,8 +7,8 @@ import { markedBlocksMax } from '../../chain/da/submitted-blocks.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { Build } from '../../evnode/version.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
-import { type Finding, warns } from '../../step/finding.ts'
-import type { StepContext } from '../../step/step.ts'
+import { type Finding, warns } from '../../step-kit/finding.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 
 /** Whether the sequencer's blocks reach DA, and whether each future member could submit. */
 export async function daFindings(

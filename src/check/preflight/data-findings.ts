@@ -2,7 +2,7 @@ import { sizeInWords } from '../../base/byte-words.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, notes, type RawFinding, whereIdle } from '../../step/finding.ts'
+import { blocks, notes, type RawFinding, whereIdle } from '../../step-kit/finding.ts'
 import type { Survey } from './survey.ts'
 
 /** Room for the blocks of the meantime, and for the database to merge its tables. */

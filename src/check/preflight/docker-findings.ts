@@ -3,9 +3,9 @@ import type { Unit } from '../../evnode/unit/unit.ts'
 import { holdsContainer, isContained } from '../../host/container/contained.ts'
 import { declaredIn } from '../../host/container/inspect.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 
 const findDocker = () => reads('look for Docker and Compose', sh('find-docker.sh', {}), { timeoutMs: 60_000 })
 

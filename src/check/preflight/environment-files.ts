@@ -2,9 +2,9 @@ import { reads, script } from '../../base/command.ts'
 import { type EnvironmentFile, environmentFiles } from '../../evnode/unit/environment.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
 import { digests, readDigests } from '../../host/files/files.ts'
-import { blocks, type Finding, warns } from '../../step/finding.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { blocks, type Finding, warns } from '../../step-kit/finding.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { writableEnvironment } from './as-member/writable-environment.ts'
 
 /** What the live unit's environment files mean for the cluster. */
@@ -22,16 +22,14 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
   const files = environmentFiles(unit)
   const { source, nodes, peers } = context
   const isUnclear = ({ path }: EnvironmentFile) => /[*?[%]/.test(path)
-  const unclear = files
-    .filter(isUnclear)
-    .map(({ path }) =>
-      blocks('environment-pattern', source.spec.name, {
-        what: `the unit has EnvironmentFile=${path}, a pattern`,
-        why: 'evha must know which files the members need',
-        cure: 'name each file on a separate line',
-        evidence: `systemctl cat ${source.spec.unit}`,
-      }),
-    )
+  const unclear = files.filter(isUnclear).map(({ path }) =>
+    blocks('environment-pattern', source.spec.name, {
+      what: `the unit has EnvironmentFile=${path}, a pattern`,
+      why: 'evha must know which files the members need',
+      cure: 'name each file on a separate line',
+      evidence: `systemctl cat ${source.spec.unit}`,
+    }),
+  )
   const plain = files.filter((file) => !isUnclear(file))
   const writable = (await Promise.all(nodes.map((host) => writableEnvironment(context, host, unit)))).flat()
   if (plain.length === 0) return { names: [], findings: [...unclear, ...writable] }

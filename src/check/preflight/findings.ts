@@ -5,7 +5,7 @@ import { disableUnit, isUp, type UnitState } from '../../host/systemd/systemd.ts
 import { configPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type RawFinding, warns, whereIdle } from '../../step/finding.ts'
+import { blocks, type RawFinding, warns, whereIdle } from '../../step-kit/finding.ts'
 import { dataRoom, dataThere } from './data-findings.ts'
 import { groundFindings } from './ground-findings.ts'
 import type { Survey } from './survey.ts'

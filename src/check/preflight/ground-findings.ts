@@ -1,6 +1,6 @@
 import { unmeasuredFindings } from '../../host/measured.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
 import { unmountedFindings } from './mounts.ts'
 import type { Survey } from './survey.ts'
 

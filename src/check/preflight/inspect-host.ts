@@ -1,7 +1,7 @@
 import { type HostResources, readResources, surveyResources } from '../../host/resources.ts'
 import { readUnit, showUnit, type UnitState } from '../../host/systemd/systemd.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { readSurvey, type Survey, surveyHost } from './survey.ts'
 
 /** What evha saw of one host. */

@@ -4,9 +4,9 @@ import { isUnmeasured, linkTimeoutMs, whyNoLink, worksBy } from '../../host/link
 import { type Unmeasured, unmeasuredFindings } from '../../host/measured.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, tried, warns } from '../../step/finding.ts'
-import { stretched } from '../../step/run-command.ts'
-import type { CommonContext, Host, NodesContext, StepContext } from '../../step/step.ts'
+import { blocks, type Finding, tried, warns } from '../../step-kit/finding.ts'
+import { stretched } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext, StepContext } from '../../step-kit/step.ts'
 
 /**
  * Tries every directed link between hosts, for Raft and P2P, with a connection that the host's own sshd opens. A

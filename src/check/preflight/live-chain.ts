@@ -4,9 +4,9 @@ import { readSigner } from '../../evnode/signer.ts'
 import { genesisOf, readSourceFiles, type SourceFiles } from '../../host/source-files.ts'
 import { signerPath } from '../../host/systemd/unit-files.ts'
 import { hostPort } from '../../runbook/address.ts'
-import type { SeenSingle } from '../../step/facts.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { SeenSingle } from '../../step-kit/facts.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import type { Survey } from './survey.ts'
 
 /** Reads unit, configuration and genesis of the live sequencer. Throws EvhaError 'blocked' when one cannot be read. */

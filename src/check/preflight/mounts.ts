@@ -1,9 +1,9 @@
 import { reads, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** A volume that should hold files of the node and is not mounted. Whatever is written there lands on the disk below. */
 export interface Unmounted {

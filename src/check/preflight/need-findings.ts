@@ -7,9 +7,9 @@ import { raftUnit } from '../../evnode/unit/raft.ts'
 import { nodeCommand, parseUnit, type Unit, unitList } from '../../evnode/unit/unit.ts'
 import { endsContainer } from '../../host/container/contained.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, warns } from '../../step/finding.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { blocks, type Finding, warns } from '../../step-kit/finding.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 
 /** Prints the index of each missing thing. */
 export const findNeeds = (needed: readonly UnitNeed[]) =>

@@ -8,9 +8,9 @@ import { readLogLine } from '../../evnode/log/line.ts'
 import { eventOf, lastFatalError, readLog } from '../../evnode/log/logs.ts'
 import { lastLogOf, type UnitState } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
-import { runOk, until } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
+import { runOk, until } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** A busy host may be this late with a block. */
 const lateMs = 10_000

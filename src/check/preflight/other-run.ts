@@ -3,9 +3,9 @@ import { EvhaError } from '../../base/errors.ts'
 import { readClaim, refuseClaimed } from '../../host/fence/claim.ts'
 import { parseDecision, readDecisionFile } from '../../host/fence/decision.ts'
 import { dirsNamedAfter, listPermitUsers, otherUserOf } from '../../host/fence/own-paths.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
-import { fact, type NodesContext, type SingleContext } from '../../step/step.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
+import { fact, type NodesContext, type SingleContext } from '../../step-kit/step.ts'
 
 /**
  * Throws when another run works on the source or has already committed there. Returns the text of the decision file.

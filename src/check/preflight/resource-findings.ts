@@ -4,7 +4,7 @@ import { unmeasuredFindings } from '../../host/measured.ts'
 import { type HostResources, roomBytes } from '../../host/resources.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../../step/finding.ts'
+import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../../step-kit/finding.ts'
 
 /** What is wrong with room, ports, clock and key files of one host. `user` is the service user, '' for root. */
 export function resourceFindings(

@@ -2,7 +2,7 @@ import { reads } from '../../base/command.ts'
 import type { MeasuredLink } from '../../evnode/config/timing.ts'
 import { answers, linkTimeoutMs } from '../../host/links.ts'
 import type { Remote } from '../../remote/remote.ts'
-import type { CommonContext, NodesContext } from '../../step/step.ts'
+import type { CommonContext, NodesContext } from '../../step-kit/step.ts'
 
 /** A host as the others dial it. */
 export interface Dialled {

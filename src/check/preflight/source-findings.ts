@@ -15,7 +15,7 @@ import { listedFilesMax } from '../../host/listing/manifest.ts'
 import { enableUnit, type UnitState } from '../../host/systemd/systemd.ts'
 import { signerPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, warns } from '../../step/finding.ts'
+import { blocks, type Finding, warns } from '../../step-kit/finding.ts'
 import { buildOf, type Survey } from './survey.ts'
 
 /** What is wrong with the live sequencer. */

@@ -1,5 +1,5 @@
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { blocks, type RawFinding } from '../../step/finding.ts'
+import { blocks, type RawFinding } from '../../step-kit/finding.ts'
 
 /** A leader that hears from nobody for the length of its lease gives up the lead, so its lease must last longer than the way to them. */
 export function timingFindings(

@@ -1,4 +1,4 @@
-import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { known } from '../measured.ts'
 import type { ChainSnapshot, Chains, OnDa } from '../snapshot.ts'
 import { repairOf } from './members.ts'

@@ -12,7 +12,7 @@ import { containerDir, entrypointLine } from '../../host/container/compose-file.
 import { containerFiles } from '../../host/container/launcher.ts'
 import type { RepeatedHeader } from '../../host/guard/guard-status.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
-import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { DaHeights, DaStart, MemberSettings, NodeSnapshot, Snapshot } from '../snapshot.ts'

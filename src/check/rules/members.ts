@@ -1,7 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { explainStatus, highestHead, lowestInTime } from '../../cluster/members.ts'
 import { explainError, lacksResources, lacksTxSigner } from '../../evnode/log/errors.ts'
-import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { known, NotChecked } from '../measured.ts'
 import { closedLinkFindings } from '../preflight/links.ts'
 import { unmountedFindings } from '../preflight/mounts.ts'

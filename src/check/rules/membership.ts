@@ -1,5 +1,5 @@
 import { raftMembers } from '../../host/members.ts'
-import { blocks, everyNode, type Finding } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding } from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { Snapshot } from '../snapshot.ts'

@@ -9,7 +9,7 @@ import {
 } from '../../host/guard/lost-start-files.ts'
 import { guardFiles } from '../../host/guard/member-guard.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { hasSlowed, paceWindowMs } from '../block-pace.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { Roster } from '../roster.ts'

@@ -1,7 +1,7 @@
 // A block that no blob can hold, and the setting that lets wallets make one.
 import { oversizedFinding } from '../../chain/da/oversized.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
-import { everyNode, type Finding, warns } from '../../step/finding.ts'
+import { everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { ifKnown } from '../measured.ts'
 import type { MemberSettings } from '../snapshot.ts'
 import { ofCluster, type Rule } from './rule.ts'

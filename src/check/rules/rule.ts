@@ -1,4 +1,4 @@
-import { everyNode, type Finding } from '../../step/finding.ts'
+import { everyNode, type Finding } from '../../step-kit/finding.ts'
 import type { Roster, Seat } from '../roster.ts'
 import type { ChainSnapshot, Snapshot } from '../snapshot.ts'
 

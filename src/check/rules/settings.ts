@@ -20,7 +20,7 @@ import {
 } from '../../evnode/config/timing.ts'
 import { canPoll, knownFaults, knownVersion, needsPolling, upgradeCure } from '../../evnode/version.ts'
 import { provedDir } from '../../host/guard/proved-builds.ts'
-import { blocks, everyNode, type Finding, notes, warns } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding, notes, warns } from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import { newerFindings } from '../preflight/source-findings.ts'
 import type { MemberSettings, Snapshot } from '../snapshot.ts'

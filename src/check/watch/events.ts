@@ -1,5 +1,5 @@
 import { duration } from '../../base/time-words.ts'
-import type { Finding } from '../../step/finding.ts'
+import type { Finding } from '../../step-kit/finding.ts'
 import type { Absence } from '../roster.ts'
 import { absences } from '../verdict.ts'
 import { ageMs } from './readings.ts'

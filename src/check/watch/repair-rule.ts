@@ -1,5 +1,5 @@
 // Whether a watcher may repair a member. `repair` then inspects for itself, and has the last word.
-import type { Finding } from '../../step/finding.ts'
+import type { Finding } from '../../step-kit/finding.ts'
 import { hostCauses } from '../verdict.ts'
 import { forks } from './events.ts'
 import type { ClusterView } from './view.ts'

@@ -1,7 +1,7 @@
 import { fundsLastMs } from '../../chain/da/outlook.ts'
 import { highestHead } from '../../cluster/members.ts'
 import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
-import { blocks, everyNode, type Finding } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding } from '../../step-kit/finding.ts'
 import type { ProxyStatus } from '../../traffic/proxy-socket.ts'
 import { ifKnown } from '../measured.ts'
 import { producingIn } from '../producing.ts'

@@ -2,9 +2,9 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quote } from '../../base/quote.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { type Finding, warns } from '../../step/finding.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { type Finding, warns } from '../../step-kit/finding.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 const notesDir = (spec: NodeSpec) => `${spec.paths.evha}/former`
 

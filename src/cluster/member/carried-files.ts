@@ -6,9 +6,9 @@ import type { StartedNode } from '../../evnode/config/effective.ts'
 import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
-import { blocks, type Finding } from '../../step/finding.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../step/step.ts'
+import { blocks, type Finding } from '../../step-kit/finding.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
 import { secretCopy } from '../keys/secret-copy.ts'
 
 /** Each file is a round trip of its own. */

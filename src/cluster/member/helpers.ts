@@ -3,8 +3,8 @@ import { clientFiles } from '../../evm/install/plan.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { containerFiles, memberContainer } from '../../host/container/launcher.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** The units that evha has put beside a node: its execution client, ports of other containers, the old names. */
 export async function helpersOn(context: CommonContext, host: Host): Promise<string[]> {

@@ -8,8 +8,8 @@ import { type InstalledFile, installInOrder } from '../../host/files/install-fil
 import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
 import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 
 /** Installs the fence of a member and makes its user and directories. */
 export async function installBase(context: StepContext<MemberFacts>, peer: Host): Promise<void> {

@@ -26,9 +26,9 @@ import { installInOrder } from '../../host/files/install-file.ts'
 import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { GateEvidence } from '../../step/facts.ts'
-import { runOk } from '../../step/run-command.ts'
-import { type CommonContext, fact, type Host, type StepContext } from '../../step/step.ts'
+import type { GateEvidence } from '../../step-kit/facts.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import { type CommonContext, fact, type Host, type StepContext } from '../../step-kit/step.ts'
 
 /** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
 export async function installContainer(

@@ -26,8 +26,8 @@ import {
 } from '../../host/systemd/unit-files.ts'
 import { sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { runOk, stuck } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { sentMark } from '../keys/marks.ts'
 import { memberUnit } from './member-unit.ts'
 

@@ -13,7 +13,7 @@ import {
   withoutContainer,
 } from '../../host/container/contained.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 
 /** Another member's unit with this node's own values. No flag overrides an address in `configText` that makes it poll DA. */
 export function memberUnit(good: Host, unit: Unit, spec: NodeSpec, configText = ''): RaftUnit {

@@ -1,8 +1,8 @@
 import { askSigner, signerFindings } from '../../chain/tx-signer.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { refuseBlocked } from '../../step/finding.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { refuseBlocked } from '../../step-kit/finding.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { carriedFindings } from './carried-files.ts'
 
 /** Throws where a node with these files lacks what its settings name: a file, or the endpoint of `da.tx_signer`. */

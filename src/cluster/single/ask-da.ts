@@ -4,8 +4,8 @@ import { daOf, signedHeaders } from '../../chain/da/headers.ts'
 import type { DaContext } from '../../chain/da/route.ts'
 import { type DaClient, isPruned, wordsOf } from '../../evnode/da.ts'
 import type { HeaderBlob } from '../../evnode/da-blob.ts'
-import { stuck } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { stuck } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import type { Unseen } from './unseen.ts'
 
 export const daUnseen = (why: string): Unseen => ({

@@ -8,8 +8,8 @@ import { difference } from '../../host/listing/manifest.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { storeIsLocked } from '../../host/transfer/store.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import { type CommonContext, fact, type Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import { type CommonContext, fact, type Host } from '../../step-kit/step.ts'
 
 // The best store is installed beside the source's own, with only the files that differ. Until the point of no return the
 // source may have to become a member again, with its own store and Raft log.

@@ -3,8 +3,8 @@ import { containerDir } from '../../host/container/compose-file.ts'
 import { containerFiles, launcherText, launcherVerbs } from '../../host/container/launcher.ts'
 import { installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
 import { fileExists } from '../../host/files/swap.ts'
-import { runCommand } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runCommand } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import type { Unseen } from './unseen.ts'
 
 /** Whether a sequencer that `evha attach` holds could start again. */

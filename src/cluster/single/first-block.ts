@@ -4,9 +4,9 @@ import { lazyMs, lazyWords } from '../../chain/lazy.ts'
 import { orLeftToOperator, type Restoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { whyNotStarted } from '../../host/systemd/start-failure.ts'
 import { startAgain } from '../../host/systemd/systemd.ts'
-import type { SeenChain } from '../../step/facts.ts'
-import { orNull, runCommand, stuck, until } from '../../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../step/step.ts'
+import type { SeenChain } from '../../step-kit/facts.ts'
+import { orNull, runCommand, stuck, until } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
 import { Ends, nowAndThen } from '../crash-loop.ts'
 
 interface Wanted {

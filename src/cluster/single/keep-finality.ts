@@ -6,8 +6,8 @@ import { isPaused, type LastWait } from '../../chain/da/before-stop.ts'
 import { counterOf, type DaPace, levelAtStop } from '../../chain/da/progress.ts'
 import { leaderAmong } from '../../chain/leader.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
-import { orNull, until } from '../../step/run-command.ts'
-import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
+import { orNull, until } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../../step-kit/step.ts'
 
 /** Data may be some blocks of DA later than its headers, and a busy host later than a fast DA's own limit. */
 const includesWithinMs = ({ daBlockTimeMs }: DaPace) => Math.max(4 * daBlockTimeMs, 20_000)

@@ -1,6 +1,6 @@
 import { leaderAmong } from '../../chain/leader.ts'
-import { until } from '../../step/run-command.ts'
-import type { Host, NodesContext } from '../../step/step.ts'
+import { until } from '../../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../../step-kit/step.ts'
 import { onReachable } from '../reach.ts'
 
 /** The others wait one second for the leader at most. */

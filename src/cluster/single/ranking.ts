@@ -4,8 +4,8 @@ import { raftLogName } from '../../evnode/store/raft-heights.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
-import type { RankedStores } from '../../step/facts.ts'
-import type { CommonContext, Host, NodesContext, StepContext } from '../../step/step.ts'
+import type { RankedStores } from '../../step-kit/facts.ts'
+import type { CommonContext, Host, NodesContext, StepContext } from '../../step-kit/step.ts'
 import type { Unseen } from './unseen.ts'
 
 /** The ranked stores, and the sources that could not be read. */

@@ -2,8 +2,8 @@
 
 import { lastClientError } from '../../evnode/client-rules.ts'
 import { lastLogOf, readEnds } from '../../host/systemd/systemd.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
-import type { ClientContext, Host } from '../../step/step.ts'
+import { runOk, stuck } from '../../step-kit/run-command.ts'
+import type { ClientContext, Host } from '../../step-kit/step.ts'
 import { chosenPeers } from './choose.ts'
 import { markFailed, readCopyState } from './commands.ts'
 import { snapshotCure } from './pause-limit.ts'

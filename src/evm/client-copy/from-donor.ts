@@ -11,8 +11,8 @@ import { type CopyContext, type OtherTree, passTimeoutMs } from '../../host/copy
 import { copyPass, type PassOptions } from '../../host/copy/store-pass.ts'
 import { listFiles } from '../../host/listing/list-files.ts'
 import { type Listed, readListed } from '../../host/listing/manifest.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { runOk, stuck } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { withWalletsAway } from '../../traffic/intake.ts'
 import { type Donor, isFollower } from './donor.ts'
 import {

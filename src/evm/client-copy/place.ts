@@ -1,7 +1,7 @@
 import { ofRunningClient, ownOfClient } from '../../evnode/execution-data.ts'
 import type { Tree } from '../../host/files/tree.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { clientOf } from '../execution.ts'
 
 /** A client whose data is replaced by a copy. */

@@ -1,8 +1,8 @@
 import { reads, script } from '../../base/command.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** One inspection of a directory that is to be copied. */
 export interface DirectoryState {

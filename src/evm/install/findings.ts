@@ -1,5 +1,5 @@
 import { sizeInWords } from '../../base/byte-words.ts'
-import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
+import { blocks, type Finding, notes, warns } from '../../step-kit/finding.ts'
 import type { ClientPlan } from './plan.ts'
 
 /** What evha will install, and what is in its way. */

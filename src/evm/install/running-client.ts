@@ -6,8 +6,8 @@ import { rethFiles } from '../../evnode/reth-network.ts'
 import { ownVariables } from '../../evnode/unit/of-process.ts'
 import { clientProcess, findClients } from '../../host/client/process.ts'
 import { everyLabelled, labelledLines, processEntries } from '../../host/labelled-lines.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** A running execution client, of which a new host gets a copy. Its words and variables may hold secrets. */
 export interface RunningClient {

@@ -1,8 +1,8 @@
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { batchOf, dialRoundMs, redialMs, rethFiles } from '../../evnode/reth-network.ts'
 import { withOwnNodes } from '../../evnode/reth-settings.ts'
-import { blocks, type Finding, type Fix, notes, warns } from '../../step/finding.ts'
-import type { NodesContext } from '../../step/step.ts'
+import { blocks, type Finding, type Fix, notes, warns } from '../../step-kit/finding.ts'
+import type { NodesContext } from '../../step-kit/step.ts'
 import { changeSettings, overSocket } from './commands.ts'
 import { missedBy, trusting } from './mesh.ts'
 import {

@@ -1,5 +1,5 @@
-import { orNull, until } from '../../step/run-command.ts'
-import type { CommonContext } from '../../step/step.ts'
+import { orNull, until } from '../../step-kit/run-command.ts'
+import type { CommonContext } from '../../step-kit/step.ts'
 import type { Gossip } from './facts.ts'
 import { namesOf } from './pairs.ts'
 import type { MeshClient } from './survey.ts'

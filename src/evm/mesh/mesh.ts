@@ -3,8 +3,8 @@
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { admin, dialRoundMs, peersIn, redialMs } from '../../evnode/reth-network.ts'
 import { type TrustedNodes, withOwnNodes } from '../../evnode/reth-settings.ts'
-import { orNull, runOk, until } from '../../step/run-command.ts'
-import type { CommonContext, NodesContext } from '../../step/step.ts'
+import { orNull, runOk, until } from '../../step-kit/run-command.ts'
+import type { CommonContext, NodesContext } from '../../step-kit/step.ts'
 import { changeSettings } from './commands.ts'
 import {
   arePeers,

@@ -4,8 +4,8 @@ import { hostPort } from '../../base/host-port.ts'
 import { networkFlags, networkSwitches, rethFiles } from '../../evnode/reth-network.ts'
 import type { TrustedNodes } from '../../evnode/reth-settings.ts'
 import { isOpen } from '../../host/links.ts'
-import { orNull } from '../../step/run-command.ts'
-import type { CommonContext } from '../../step/step.ts'
+import { orNull } from '../../step-kit/run-command.ts'
+import type { CommonContext } from '../../step-kit/step.ts'
 import type { MeshClient } from './survey.ts'
 
 export type Pair = readonly [MeshClient, MeshClient]

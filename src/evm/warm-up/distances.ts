@@ -1,6 +1,6 @@
 import { heightOf } from '../../chain/head.ts'
-import type { StepContext } from '../../step/step.ts'
-import type { Replay } from '../../step/window-figures.ts'
+import type { StepContext } from '../../step-kit/step.ts'
+import type { Replay } from '../../step-kit/window-figures.ts'
 import { replayPace } from '../client-behind.ts'
 import { clientHeadOf } from '../client-head.ts'
 import { fullNodeOf } from './place.ts'

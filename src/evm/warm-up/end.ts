@@ -1,7 +1,7 @@
 import { remove } from '../../host/files/files.ts'
 import { isUp, readUnit, reloadUnits } from '../../host/systemd/systemd.ts'
-import { onEach, runOk, stuck } from '../../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../step/step.ts'
+import { onEach, runOk, stuck } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
 import { endFullNode } from './commands.ts'
 import { fullNodeOf, warmUpUnit, warmUpUnitPath } from './place.ts'
 

@@ -1,5 +1,5 @@
-import type { WarmedUp } from '../../step/facts.ts'
-import type { ClientContext, StepContext } from '../../step/step.ts'
+import type { WarmedUp } from '../../step-kit/facts.ts'
+import type { ClientContext, StepContext } from '../../step-kit/step.ts'
 
 /** The facts that a warm-up reads. A procedure without these steps has no earlier warm-up. */
 interface WarmUpFacts {

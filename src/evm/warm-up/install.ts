@@ -14,8 +14,8 @@ import { readSourceFiles, sha256 } from '../../host/source-files.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { hostPort } from '../../runbook/address.ts'
-import { onEach, runOk, stuck } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { onEach, runOk, stuck } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { away, fullNodeOf, warmUpPermit } from './place.ts'
 
 /** A full node beside a peer, and its files. */

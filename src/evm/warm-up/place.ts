@@ -1,5 +1,5 @@
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 
 /** The distance of a full node's ports from its member's, below the range for outgoing connections. */
 const above = 20_000

@@ -1,5 +1,5 @@
 import { changes, reads, script, sh } from '../../base/command.ts'
-import type { ReachedPort } from '../../evnode/rpc/host-ports.ts'
+import type { ReachedPort } from '../../evnode/compose/host-ports.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { dirOf } from './compose-file.ts'
 import { killsClientLast } from './contained.ts'

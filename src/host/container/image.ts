@@ -1,6 +1,6 @@
 import { changes, reads, script } from '../../base/command.ts'
-import { runCommand, runOk, stuck } from '../../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../step/step.ts'
+import { runCommand, runOk, stuck } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
 import { pinImage } from './hold.ts'
 
 /** An image has some GB at most; the slowest link that is worth a migration carries it in this time. */

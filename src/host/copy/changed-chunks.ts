@@ -1,8 +1,8 @@
 // Keeps the copies of a large file up to date that a database changes in place: only chunks that differ are sent.
 
 import { changes, reads, script, sh } from '../../base/command.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { inspectLargeFile, packRanges, readLargeFile } from '../transfer/large-files.ts'
 import { type CopyContext, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
 import type { PassOptions } from './store-pass.ts'

@@ -1,7 +1,7 @@
 import { EvhaError } from '../../base/errors.ts'
 import { WhyNot } from '../../base/why-not.ts'
-import { onEach, runCommand, runOk, whyIn } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { onEach, runCommand, runOk, whyIn } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import {
   authorizeKey,
   installHostKeys,

@@ -1,4 +1,4 @@
-import { onEach, runOk } from '../../step/run-command.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
 import type { Manifest, ManifestEntry } from '../listing/manifest.ts'
 import {
   inspectLargeFile,

@@ -1,6 +1,6 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { duration } from '../../base/time-words.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 import { TimeLeft } from './time-left.ts'
 
 /** A line of progress at most this often. */

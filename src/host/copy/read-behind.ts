@@ -1,5 +1,5 @@
-import { onEach, runOk } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { syncStore } from '../transfer/store.ts'
 import { type CopyContext, timeoutFor, treeOn } from './store-list.ts'
 import type { CopyOptions, Stream } from './store-stream.ts'

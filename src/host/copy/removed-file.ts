@@ -1,5 +1,5 @@
 import { reads } from '../../base/command.ts'
-import { runCommand } from '../../step/run-command.ts'
+import { runCommand } from '../../step-kit/run-command.ts'
 import { type CopyContext, type StoreOptions, treeOn } from './store-list.ts'
 
 /**

@@ -1,5 +1,5 @@
-import { runOk, stuck } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { runOk, stuck } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { emptiedIn, takeSnapshot } from '../listing/snapshot.ts'
 import type { CopyContext } from './store-list.ts'
 import { copyPass, type Pass, type PassOptions } from './store-pass.ts'

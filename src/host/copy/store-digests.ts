@@ -1,6 +1,6 @@
 import { doneWith, isMapped } from '../../evnode/store/store.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { readFiles } from '../files/read-files.ts'
 import {
   type Listed,

@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 import { type DecisionKey, textOf } from '../fence/decision.ts'
 import { permitDirs } from '../fence/permits.ts'
 import { deadManFiles, deadManUnit, deadManUnitPath, deadManUnitText } from './place.ts'

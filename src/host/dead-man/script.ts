@@ -1,6 +1,6 @@
 import type { Command } from '../../base/command.ts'
 import { shellFile, shellProgram } from '../../base/shell-files.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { type DecisionKey, textOf } from '../fence/decision.ts'
 import { deadManFiles } from './place.ts'
 

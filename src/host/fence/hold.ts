@@ -1,8 +1,8 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { holdDropInNames } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { permitDropInPath } from '../systemd/unit-files.ts'
 
 type Holder = keyof typeof holdDropInNames

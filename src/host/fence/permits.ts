@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { permitDropInPath, unitPath } from '../systemd/unit-files.ts'
 
 /** A `durable` permit survives a reboot; a `volatile` one does not. */

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { FileToSend } from '../../remote/remote.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk, stuck } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { digests, makeDirs, readDigests } from './files.ts'
 
 /** A file that evha installs. */

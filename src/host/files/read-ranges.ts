@@ -1,7 +1,7 @@
 import { reads, sh } from '../../base/command.ts'
 import type { FileRange, Piece } from '../../evnode/store/reading.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 export interface RangesOf {
   readonly says: string

@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import { succeeds } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { succeeds } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /**
  * Puts a staged file in place of a live one, with the live one's owner and mode. Keeps the live one at `keep` unless a

@@ -2,9 +2,9 @@
 import { isIP } from 'node:net'
 import { reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { type Finding, warns } from '../../step/finding.ts'
-import { orNull, runCommand } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { type Finding, warns } from '../../step-kit/finding.ts'
+import { orNull, runCommand } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** Any other host gets the words for ufw. */
 export async function runsFirewalld(context: CommonContext, host: Host): Promise<boolean> {

@@ -1,6 +1,6 @@
 import { reads, script } from '../../base/command.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { labelledLines } from '../labelled-lines.ts'
 import { guardFiles } from './member-guard.ts'
 

@@ -2,8 +2,8 @@
 
 import { changes, reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { onEach, orNull, runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
+import { onEach, orNull, runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../../step-kit/step.ts'
 import { guardFiles } from './member-guard.ts'
 
 /** It has an empty file for each build, named by its sha256. */

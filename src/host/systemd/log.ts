@@ -1,6 +1,6 @@
 import { type LogEvent, readLog } from '../../evnode/log/logs.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { lastLogOf, logOf } from './systemd.ts'
 
 /** The last events of one invocation of a unit that matter to evha, oldest first. */

@@ -1,7 +1,7 @@
 import { withoutAddressKeys } from '../../base/address-keys.ts'
 import { reads, sh } from '../../base/command.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { parts } from '../inspect.ts'
 
 /** Why systemd did not start a unit, in its own words. */

@@ -1,7 +1,7 @@
 import { fileNames, homeFiles } from '../../evnode/home.ts'
 import { permitDropInName } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { fact, type SingleContext } from '../../step/step.ts'
+import { fact, type SingleContext } from '../../step-kit/step.ts'
 
 /** Where evha installs the unit of a host, its drop-in, and what it keeps beside them. */
 export const unitPath = (spec: NodeSpec) => `${spec.paths.units}/${spec.unit}`

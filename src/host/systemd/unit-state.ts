@@ -1,5 +1,5 @@
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { isUp, readUnit, showUnit, type UnitState } from './systemd.ts'
 
 /** The present state of a unit on a host; by default of the node's unit. */

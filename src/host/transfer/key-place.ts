@@ -1,4 +1,4 @@
-import type { Host, StepContext } from '../../step/step.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { signerPath } from '../systemd/unit-files.ts'
 
 type Hosts = Pick<StepContext, 'nodes' | 'source' | 'peers'>

@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { stuck } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import { stuck } from '../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 
 /** A file of one host that others get unchanged. */
 export interface SentFile extends Pick<ReceivedFile, 'name' | 'sha256'> {

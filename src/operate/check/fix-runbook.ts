@@ -5,7 +5,7 @@ import { unnamedPeers } from '../../check/preflight/answering-peer.ts'
 import { listRuns } from '../../journal/runs.ts'
 import { keptName, rewriteRunbook } from '../../run/rewrite-runbook.ts'
 import { withFullNodes } from '../../runbook/write.ts'
-import type { NodesContext } from '../../step/step.ts'
+import type { NodesContext } from '../../step-kit/step.ts'
 
 /** One change of `check --fix`, and how it is made. `apply` returns why it failed, or null. */
 export interface Change {

@@ -4,9 +4,9 @@ import { contradictionFindings } from '../../check/rules/chains.ts'
 import type { LastCheck } from '../../check/snapshot.ts'
 import { lastCheckAfter } from '../../check/verdict.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import type { Finding } from '../../step/finding.ts'
-import { orNull } from '../../step/run-command.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { Finding } from '../../step-kit/finding.ts'
+import { orNull } from '../../step-kit/run-command.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 
 /**
  * A recovery may have continued a branch that DA contradicts. A DA node that cannot be read has a finding of the

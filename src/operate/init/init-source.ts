@@ -20,7 +20,7 @@ import {
 import { readFile, readSecretFile } from '../../host/files/files.ts'
 import { readUnitOf } from '../../host/systemd/started-node.ts'
 import type { NodePaths } from '../../runbook/node-spec.ts'
-import { unlessUnread } from '../../step/run-command.ts'
+import { unlessUnread } from '../../step-kit/run-command.ts'
 import {
   findProcesses,
   findUnits,

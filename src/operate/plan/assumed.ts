@@ -1,5 +1,5 @@
 import type { StepName } from '../../base/names.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 
 /**

@@ -6,8 +6,8 @@ import { renderRedacted } from '../../remote/render.ts'
 import type { Described } from '../../run/json/fields.ts'
 import type { plannedCommand } from '../../run/json/plan.ts'
 import { readHere } from '../../run/state/remote-ops.ts'
-import type { RemoteOps } from '../../step/remote-ops.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { RemoteOps } from '../../step-kit/remote-ops.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 
 /** A planned command in readable form. */
 export type PlannedCommand = Described<typeof plannedCommand>

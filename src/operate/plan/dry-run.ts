@@ -7,7 +7,7 @@ import type { DryRunAssumptions, Procedure } from '../../run/procedure.ts'
 import { inputOf } from '../../run/state/rebuild.ts'
 import { ofNoRun, stepContext } from '../../run/state/step-context.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { AnyStep, Host, StepContext } from '../../step/step.ts'
+import type { AnyStep, Host, StepContext } from '../../step-kit/step.ts'
 import { CommandRecorder, dryRun, dryRunContext } from './command-recorder.ts'
 
 /** One state of the straight path: its work in words and in commands. */

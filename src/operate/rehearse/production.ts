@@ -11,7 +11,7 @@ import { withKeyAt } from '../../host/transfer/key-place.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runOk } from '../../step-kit/run-command.ts'
 import {
   type Identity,
   inspectIdentity,

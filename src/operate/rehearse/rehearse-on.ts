@@ -9,7 +9,7 @@ import { refuseOtherKind } from '../../run/other-kind.ts'
 import { migration } from '../../run/procedures/migrate.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { installPrograms, pinProductionPrograms } from '../../steps/migrate/rehearse/like-production.ts'
 import {
   claimStage,

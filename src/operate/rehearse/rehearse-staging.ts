@@ -28,8 +28,8 @@ import { withoutRun } from '../../run/state/without-run.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { onEach, runOk, until } from '../../step/run-command.ts'
-import type { StepContext } from '../../step/step.ts'
+import { onEach, runOk, until } from '../../step-kit/run-command.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 import { type Identity, inspectIdentity, readIdentity } from '../../steps/migrate/rehearse/identity.ts'
 import {
   initHome,

@@ -5,8 +5,8 @@ import { ageMs } from '../../check/watch/readings.ts'
 import type { Outcome, Remote } from '../../remote/remote.ts'
 import { SudoRefusal } from '../../remote/ssh/refusals.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { whyIn } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { whyIn } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 
 /** A host may ban an address that is refused often, so the pause after a refusal doubles. */
 const [pauseMinMs, pauseMaxMs] = [5_000, 300_000]

@@ -6,7 +6,7 @@ import { contextWithoutRun } from '../../run/state/without-run.ts'
 import { realWorld } from '../../run/world.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
 import { KeptHost } from './kept-host.ts'
 
 export interface SessionOptions {

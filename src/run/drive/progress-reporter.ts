@@ -1,4 +1,4 @@
-import type { Detail } from '../../step/step.ts'
+import type { Detail } from '../../step-kit/step.ts'
 import type { Clock } from '../clock.ts'
 import type { Observer } from '../observer.ts'
 import { LiveFile } from '../report/live.ts'

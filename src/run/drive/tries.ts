@@ -1,6 +1,6 @@
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 import { silentAmong } from '../state/lost-hosts.ts'
 import { budgetCounts } from '../window/window-budget.ts'
 

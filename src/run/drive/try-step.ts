@@ -1,5 +1,5 @@
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
-import type { AnyStep, StepContext, Verdict } from '../../step/step.ts'
+import type { AnyStep, StepContext, Verdict } from '../../step-kit/step.ts'
 
 /** How a try ended. */
 export type Ended =

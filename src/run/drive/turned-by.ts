@@ -1,7 +1,7 @@
 import { type Failure, isFallbackNeeded } from '../../base/errors.ts'
 import type { MachineEvent } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 
 /**
  * The state to which a failure itself leads. When a rollback cannot see everything: the operator's choice. When a

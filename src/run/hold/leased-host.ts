@@ -1,7 +1,7 @@
 import { leaseDir } from '../../journal/lease/commands.ts'
 import type { Remote } from '../../remote/remote.ts'
 import { type LeaseCheck, underLease } from '../../remote/under-lease.ts'
-import type { Host } from '../../step/step.ts'
+import type { Host } from '../../step-kit/step.ts'
 
 /** A host whose changing commands go through the lease check, with a connection that bypasses it. */
 export interface LeasedHost extends Host {

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import type { FindingId } from '../../step/finding-ids.ts'
+import type { FindingId } from '../../step-kit/finding-ids.ts'
 import { chain, list, object, orNull, pairs, text, truth } from './fields.ts'
 
 const parts = {

@@ -3,7 +3,7 @@ import { isSuspended, type PutAway, putAwayMark } from '../../journal/put-away.t
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import { advance, begin, type StateView, viewOf } from '../../machine/decider.ts'
-import type { SeenChain } from '../../step/facts.ts'
+import type { SeenChain } from '../../step-kit/facts.ts'
 import type { ApprovalReport, Figures, Report, RunOutcome, Status, StepReport } from '../api.ts'
 import { commandOn } from '../command-on.ts'
 import { procedureIn } from '../procedures/procedure-in.ts'

@@ -1,6 +1,6 @@
 import type { JournalRecord } from '../../journal/record.ts'
 import type { RunContext } from '../../machine/context.ts'
-import type { KeptEdits } from '../../step/facts.ts'
+import type { KeptEdits } from '../../step-kit/facts.ts'
 import type { Notes, SeenUsers, Users } from '../../traffic/facts.ts'
 import { totalOf } from '../../traffic/facts.ts'
 import type { Report } from '../api.ts'

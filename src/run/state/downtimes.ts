@@ -1,6 +1,6 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
-import type { Downtime } from '../../step/window-figures.ts'
+import type { Downtime } from '../../step-kit/window-figures.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Report } from '../api.ts'
 

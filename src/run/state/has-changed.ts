@@ -1,7 +1,7 @@
 import type { Failure } from '../../base/errors.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
-import { readsOnly } from '../../step/step.ts'
+import { readsOnly } from '../../step-kit/step.ts'
 import { procedureIn } from '../procedures/procedure-in.ts'
 import { readRun, unsettled } from './rebuild.ts'
 

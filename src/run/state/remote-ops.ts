@@ -5,7 +5,7 @@ import { killCommand, killDetached, startDetached, statusOfDetached } from '../.
 import { hostToHost } from '../../remote/host-to-host.ts'
 import { relay } from '../../remote/relay.ts'
 import type { Outcome, Remote, Unknown } from '../../remote/remote.ts'
-import type { RemoteOps } from '../../step/remote-ops.ts'
+import type { RemoteOps } from '../../step-kit/remote-ops.ts'
 
 /** The steps' `hands`, with real commands. */
 export function realOps(signal: AbortSignal): RemoteOps {

@@ -1,6 +1,6 @@
 import { type WindowPart, windowPartNames } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { PredictedPart } from '../../step/window-figures.ts'
+import type { PredictedPart } from '../../step-kit/window-figures.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { seconds, withReplayLeft } from '../../steps/migrate/gates/prediction.ts'
 import type { Clock } from '../clock.ts'

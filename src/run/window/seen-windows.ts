@@ -1,8 +1,8 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
-import type { WarmedUp } from '../../step/facts.ts'
-import type { SeenWindows, WindowTimes } from '../../step/window-figures.ts'
+import type { WarmedUp } from '../../step-kit/facts.ts'
+import type { SeenWindows, WindowTimes } from '../../step-kit/window-figures.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { readRun, type StoredRun } from '../state/rebuild.ts'
 

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import type { SignedTwice } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { StepContext, WatchResult } from '../../step/step.ts'
+import type { StepContext, WatchResult } from '../../step-kit/step.ts'
 import { ChainInspection } from '../../steps/migrate/watch/inspect.ts'
 import type { Clock } from '../clock.ts'
 

@@ -1,6 +1,6 @@
 import type { MeshFact } from '../../evm/mesh/facts.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
-import type { ClientStands, GateEvidence, SeenChain, Smoke } from '../../step/facts.ts'
+import type { ClientStands, GateEvidence, SeenChain, Smoke } from '../../step-kit/facts.ts'
 import type { Notes } from '../../traffic/facts.ts'
 
 /** The results of a bootstrap's steps. Plain JSON without secrets, because it goes into the journal. */

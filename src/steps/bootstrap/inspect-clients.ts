@@ -9,8 +9,8 @@ import { meshObstacles } from '../../evm/mesh/findings.ts'
 import { drivesClient, type ExecutionClient, noFeeRecipient, usualClient } from '../../evnode/execution.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type RawFinding, tried, whereIdle } from '../../step/finding.ts'
-import type { NodesContext } from '../../step/step.ts'
+import { blocks, type RawFinding, tried, whereIdle } from '../../step-kit/finding.ts'
+import type { NodesContext } from '../../step-kit/step.ts'
 
 /**
  * Checks the execution clients of an EVM chain's nodes, one on each host, all at block 0 of one genesis. Each node's

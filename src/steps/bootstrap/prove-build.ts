@@ -2,7 +2,7 @@ import { rethrowIfStopped } from '../../base/errors.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { proveHold, unprovedAmong } from '../../cluster/prove-hold.ts'
-import { fact, type StepContext } from '../../step/step.ts'
+import { fact, type StepContext } from '../../step-kit/step.ts'
 import type { Notes } from '../../traffic/facts.ts'
 import type { BootstrapFacts } from './facts.ts'
 

@@ -5,8 +5,8 @@ import { serviceUser } from '../../host/service-user.ts'
 import { genesisPath, signerPath } from '../../host/systemd/unit-files.ts'
 import { type SentFile, sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step-kit/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 type Context = StepContext<BootstrapFacts>

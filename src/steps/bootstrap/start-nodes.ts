@@ -3,8 +3,8 @@ import { begin } from '../../cluster/start.ts'
 import { changeDecision } from '../../host/fence/decision.ts'
 import { allowRaft } from '../../host/fence/permits.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import { done, notYet, type Step, sourceIfThere } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import { done, notYet, type Step, sourceIfThere } from '../../step-kit/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /**

@@ -4,8 +4,8 @@ import { claimForCleaning, readClaim } from '../../host/fence/claim.ts'
 import { remove } from '../../host/files/files.ts'
 import { ownDir } from '../../host/files/made.ts'
 import { fileExists } from '../../host/files/swap.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../../step-kit/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /** Before the gate nothing was signed, so every host becomes what it was, file by file. */

@@ -1,6 +1,6 @@
 import type { FoundCluster } from '../../cluster/found.ts'
 import type { Turn } from '../../cluster/turn.ts'
-import type { GateEvidence } from '../../step/facts.ts'
+import type { GateEvidence } from '../../step-kit/facts.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** How a node is made to fail. */

@@ -15,9 +15,17 @@ import { leadsInWords } from '../../cluster/who-leads.ts'
 import { compareStartFiles } from '../../host/guard/lost-start-files.ts'
 import { raftMembers } from '../../host/members.ts'
 import { holdsForNodes } from '../../runbook/traffic.ts'
-import { boundDigest } from '../../step/approval-digest.ts'
-import { onEach, runOk, stuck, until } from '../../step/run-command.ts'
-import { done, fact, notYet, readsOnly, type Step, type StepContext, type StepsOf } from '../../step/step.ts'
+import { boundDigest } from '../../step-kit/approval-digest.ts'
+import { onEach, runOk, stuck, until } from '../../step-kit/run-command.ts'
+import {
+  done,
+  fact,
+  notYet,
+  readsOnly,
+  type Step,
+  type StepContext,
+  type StepsOf,
+} from '../../step-kit/step.ts'
 import { holdAndSeal, holdInWords, release, unsealedMs } from '../../traffic/intake.ts'
 import { countAnew, seenUsers } from '../../traffic/users.ts'
 import type { AskedDrill, DrillFacts, Strike } from './facts.ts'

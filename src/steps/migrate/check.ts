@@ -4,9 +4,9 @@ import { type Serving, whoServes } from '../../check/preflight/starters/who-serv
 import { readSurvey, surveyHost } from '../../check/preflight/survey.ts'
 import { listPermits } from '../../host/fence/permits.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { chooseCure, type Finding, refuseBlocked } from '../../step/finding.ts'
-import { orNull, runOk } from '../../step/run-command.ts'
-import { done, readsOnly } from '../../step/step.ts'
+import { chooseCure, type Finding, refuseBlocked } from '../../step-kit/finding.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
+import { done, readsOnly } from '../../step-kit/step.ts'
 import { compareWithRunbook } from './check/compare-with-runbook.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from './facts.ts'
 

@@ -9,8 +9,8 @@ import { serviceUser } from '../../host/service-user.ts'
 import { signerPath } from '../../host/systemd/unit-files.ts'
 import { sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
-import { done, fact, type Host, notYet } from '../../step/step.ts'
+import { contradiction, onEach, runOk, stuck } from '../../step-kit/run-command.ts'
+import { done, fact, type Host, notYet } from '../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 
 /**

@@ -17,9 +17,9 @@ import type {
   Smoke,
   Verified,
   WarmedUp,
-} from '../../step/facts.ts'
-import type { Step, StepContext, StepsOf } from '../../step/step.ts'
-import type { Downtime, Opening, PredictedPart, Replay, StopTrial } from '../../step/window-figures.ts'
+} from '../../step-kit/facts.ts'
+import type { Step, StepContext, StepsOf } from '../../step-kit/step.ts'
+import type { Downtime, Opening, PredictedPart, Replay, StopTrial } from '../../step-kit/window-figures.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 export type MigrationContext = StepContext<MigrationFacts>

@@ -4,7 +4,7 @@ import { signedHeaders } from '../../chain/da/headers.ts'
 import { type BlockTimes, checkChain } from '../../cluster/converged.ts'
 import { firstThatAnswers } from '../../cluster/single/ask-da.ts'
 import type { HeaderBlob } from '../../evnode/da-blob.ts'
-import { fact } from '../../step/step.ts'
+import { fact } from '../../step-kit/step.ts'
 import { headNotedBeforeStop } from './cutover/hold-users.ts'
 import type { MigrationContext } from './facts.ts'
 

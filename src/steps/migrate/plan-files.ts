@@ -21,8 +21,8 @@ import { serviceUser } from '../../host/service-user.ts'
 import { readSourceFiles, type SourceFiles, sha256 } from '../../host/source-files.ts'
 import { configPath, genesisPath, signerPath, staged, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { onEach } from '../../step/run-command.ts'
-import { fact, type Host } from '../../step/step.ts'
+import { onEach } from '../../step-kit/run-command.ts'
+import { fact, type Host } from '../../step-kit/step.ts'
 import type { MigrationContext } from './facts.ts'
 
 export interface FilePlan {

@@ -22,8 +22,8 @@ import {
   unitPath,
 } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { onEach, orNull, runOk } from '../../step/run-command.ts'
-import { fact, type Host } from '../../step/step.ts'
+import { onEach, orNull, runOk } from '../../step-kit/run-command.ts'
+import { fact, type Host } from '../../step-kit/step.ts'
 import type { MigrationContext } from './facts.ts'
 import { type FilePlan, isUnit, nodeKeys, planFiles, withoutKey } from './plan-files.ts'
 

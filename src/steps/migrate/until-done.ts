@@ -1,5 +1,5 @@
-import { until } from '../../step/run-command.ts'
-import { type CommonContext, notYet, type Verdict } from '../../step/step.ts'
+import { until } from '../../step-kit/run-command.ts'
+import { type CommonContext, notYet, type Verdict } from '../../step-kit/step.ts'
 
 /** Repeats a check until it is done or the time is up, and returns its last verdict. */
 export async function untilDone<T>(

@@ -6,7 +6,7 @@ import {
   signedBy,
 } from '../../cluster/single/ranking.ts'
 import type { Unseen } from '../../cluster/single/unseen.ts'
-import type { NodesContext } from '../../step/step.ts'
+import type { NodesContext } from '../../step-kit/step.ts'
 import type { RecoverFacts } from './facts.ts'
 
 export interface Known {

@@ -1,7 +1,7 @@
 import type { Unseen } from '../../cluster/single/unseen.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
-import type { GateEvidence, KeptEdits, SeenChain } from '../../step/facts.ts'
-import type { Downtime } from '../../step/window-figures.ts'
+import type { GateEvidence, KeptEdits, SeenChain } from '../../step-kit/facts.ts'
+import type { Downtime } from '../../step-kit/window-figures.ts'
 import type { Notes } from '../../traffic/facts.ts'
 
 /** The options of `evha recover`, as plain JSON in the journal's header. */

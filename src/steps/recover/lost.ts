@@ -11,7 +11,7 @@ import type { Unseen } from '../../cluster/single/unseen.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { isOpen } from '../../host/links.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { onEach } from '../../step/run-command.ts'
+import { onEach } from '../../step-kit/run-command.ts'
 import type { Survey } from './facts.ts'
 import { having, hostNamed, type RecoverContext, storesIn } from './survey.ts'
 

@@ -6,8 +6,8 @@ import { guardFiles } from '../../host/guard/member-guard.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import { lastLogOf } from '../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import type { RecoverContext } from './survey.ts'
 
 const linesMax = 20_000

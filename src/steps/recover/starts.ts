@@ -1,8 +1,8 @@
 import { proveStarts } from '../../check/preflight/starts/prove.ts'
 import { isIn, probeMembers } from '../../cluster/members.ts'
 import { type Restoring, restoreTried } from '../../host/start-files/start-files.ts'
-import type { GateEvidence } from '../../step/facts.ts'
-import { onEach, runCommand } from '../../step/run-command.ts'
+import type { GateEvidence } from '../../step-kit/facts.ts'
+import { onEach, runCommand } from '../../step-kit/run-command.ts'
 import type { Survey } from './facts.ts'
 import { fencedIn, having, keepsRunning, type RecoverContext, storesIn } from './survey.ts'
 

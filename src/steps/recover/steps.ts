@@ -1,4 +1,4 @@
-import type { StepsOf } from '../../step/step.ts'
+import type { StepsOf } from '../../step-kit/step.ts'
 import { catchUp } from './catch-up.ts'
 import { check } from './check.ts'
 import { collectRecoverEvidence, collectUnseenEvidence } from './evidence.ts'

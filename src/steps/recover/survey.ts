@@ -13,8 +13,8 @@ import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { bootId, isUp } from '../../host/systemd/systemd.ts'
 import { configPath, permitDropInPath, signerFiles } from '../../host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import { type CommonContext, fact, type Host, type StepContext } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import { type CommonContext, fact, type Host, type StepContext } from '../../step-kit/step.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
 
 export type RecoverContext = StepContext<RecoverFacts>

@@ -8,8 +8,8 @@ import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { readNodeKeyPublic } from '../../host/install-identity.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { onEach } from '../../step/run-command.ts'
-import type { Host } from '../../step/step.ts'
+import { onEach } from '../../step-kit/run-command.ts'
+import type { Host } from '../../step-kit/step.ts'
 import type { RecoverContext } from './survey.ts'
 
 /** Those of the hosts on which a run has left such a full node. */

@@ -2,7 +2,7 @@ import type { FoundCluster } from '../../cluster/found.ts'
 import type { CopiedClient } from '../../evm/client-copy/place.ts'
 import type { MeshFact } from '../../evm/mesh/facts.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
-import type { GateEvidence } from '../../step/facts.ts'
+import type { GateEvidence } from '../../step-kit/facts.ts'
 import type { Notes } from '../../traffic/facts.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 

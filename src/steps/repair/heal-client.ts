@@ -1,6 +1,6 @@
 import { copyRunning, goodFollower } from '../../cluster/copy-running.ts'
-import { runOk } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import { done, fact, notYet, type Step } from '../../step-kit/step.ts'
 import { clientKeptAt, clientPlace } from './client-aside.ts'
 import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'

@@ -7,8 +7,8 @@ import { explainError, lacksResources, lacksTxSigner, passesByItself } from '../
 import { fatalErrors } from '../../evnode/log/logs.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { refuseBlocked } from '../../step/finding.ts'
-import { orNull, runOk, stuck } from '../../step/run-command.ts'
+import { refuseBlocked } from '../../step-kit/finding.ts'
+import { orNull, runOk, stuck } from '../../step-kit/run-command.ts'
 import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 const ofDisk = /input\/output error|read-only file system|no space left on device|disk quota exceeded/i

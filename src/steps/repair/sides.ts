@@ -1,4 +1,4 @@
-import type { Host, NodesContext, StepContext } from '../../step/step.ts'
+import type { Host, NodesContext, StepContext } from '../../step-kit/step.ts'
 import type { AskedRepair, RepairFacts } from './facts.ts'
 
 export type RepairContext = StepContext<RepairFacts>

@@ -1,4 +1,4 @@
-import type { StepsOf } from '../../step/step.ts'
+import type { StepsOf } from '../../step-kit/step.ts'
 import { check } from './check.ts'
 import { copyStore } from './copy-store.ts'
 import { collectRepairEvidence } from './evidence.ts'

@@ -1,7 +1,7 @@
 import type { FoundCluster } from '../../cluster/found.ts'
 import type { MeshFact } from '../../evm/mesh/facts.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
-import type { GateEvidence, KeptEdits } from '../../step/facts.ts'
+import type { GateEvidence, KeptEdits } from '../../step-kit/facts.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** The members before and after, by their names in the runbook. */

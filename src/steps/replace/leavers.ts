@@ -6,8 +6,8 @@ import { takePermit } from '../../host/fence/permits.ts'
 import { raftMembers } from '../../host/members.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { bootId, disableUnit } from '../../host/systemd/systemd.ts'
-import { onEach, orNull, runOk, stuck } from '../../step/run-command.ts'
-import { fact, type Host } from '../../step/step.ts'
+import { onEach, orNull, runOk, stuck } from '../../step-kit/run-command.ts'
+import { fact, type Host } from '../../step-kit/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
 /** Most members leave because their host is gone, so evha does not wait long for it. */

@@ -6,9 +6,9 @@ import { missingClients } from '../../check/preflight/clients/missing-clients.ts
 import type { FoundCluster } from '../../cluster/found.ts'
 import { clientOn } from '../../evm/execution.ts'
 import { meshObstacles } from '../../evm/mesh/findings.ts'
-import { chooseCure, type Finding } from '../../step/finding.ts'
-import type { ClientContext } from '../../step/step.ts'
-import { fact, type Host } from '../../step/step.ts'
+import { chooseCure, type Finding } from '../../step-kit/finding.ts'
+import type { ClientContext } from '../../step-kit/step.ts'
+import { fact, type Host } from '../../step-kit/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
 /** Problems of the new nodes' execution clients: each node needs its own client of this chain. */

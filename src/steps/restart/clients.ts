@@ -16,9 +16,9 @@ import { clientOn, executionOn } from '../../evm/execution.ts'
 import { restartClient, seeNewClient } from '../../evm/upgrade/restart-client.ts'
 import { specRows } from '../../evm/upgrade/spec-rows.ts'
 import type { Build } from '../../evnode/version.ts'
-import type { GateEvidence } from '../../step/facts.ts'
-import { onEach } from '../../step/run-command.ts'
-import { fact, type Host, type StepContext } from '../../step/step.ts'
+import type { GateEvidence } from '../../step-kit/facts.ts'
+import { onEach } from '../../step-kit/run-command.ts'
+import { fact, type Host, type StepContext } from '../../step-kit/step.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 
 type Context = StepContext<RestartFacts>

@@ -3,7 +3,7 @@ import type { ChosenImages } from '../../cluster/member/version/choose-images.ts
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
 import type { Turn } from '../../cluster/turn.ts'
-import type { GateEvidence, KeptEdits } from '../../step/facts.ts'
+import type { GateEvidence, KeptEdits } from '../../step-kit/facts.ts'
 import type { SeenUsers } from '../../traffic/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */

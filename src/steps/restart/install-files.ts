@@ -29,8 +29,15 @@ import { installInOrder } from '../../host/files/install-file.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import { type CommonContext, done, fact, type Host, type Step, type StepContext } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import {
+  type CommonContext,
+  done,
+  fact,
+  type Host,
+  type Step,
+  type StepContext,
+} from '../../step-kit/step.ts'
 import { installMemberClients } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { newConfig, newFiles } from './new-files.ts'

@@ -10,8 +10,8 @@ import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import { fact, type NodesContext, type StepContext } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import { fact, type NodesContext, type StepContext } from '../../step-kit/step.ts'
 import type { KeyFiles, RestartFacts } from './facts.ts'
 
 const bytesMax = 4_096

@@ -1,5 +1,5 @@
 // A restart beside members that are down. Its steps see only the others.
-import { readsOnly, type Step, type StepContext } from '../../step/step.ts'
+import { readsOnly, type Step, type StepContext } from '../../step-kit/step.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 
 type Context = StepContext<RestartFacts>

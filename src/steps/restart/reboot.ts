@@ -2,8 +2,8 @@ import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { orNull, runOk, stuck, until } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { orNull, runOk, stuck, until } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** A server may test its memory and its disks for minutes. */
 const bootMaxMs = 900_000

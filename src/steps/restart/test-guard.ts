@@ -5,7 +5,7 @@ import { isProved, needsProof, unprovedAmong } from '../../cluster/prove-hold.ts
 import { holdsContainer } from '../../host/container/contained.ts'
 import { guardStatusOn } from '../../host/guard/guard-status.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { fact, type Host, type Step, type StepContext } from '../../step/step.ts'
+import { fact, type Host, type Step, type StepContext } from '../../step-kit/step.ts'
 import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
 import { askedNodes, installFiles } from './install-files.ts'
 

@@ -25,8 +25,8 @@ import {
 import { configOn } from '../../host/systemd/started-node.ts'
 import { disableUnit, enableUnit, startAgain } from '../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
-import { boundDigest } from '../../step/approval-digest.ts'
-import { onEach, runOk, stuck } from '../../step/run-command.ts'
+import { boundDigest } from '../../step-kit/approval-digest.ts'
+import { onEach, runOk, stuck } from '../../step-kit/run-command.ts'
 import {
   done,
   fact,
@@ -36,7 +36,7 @@ import {
   readsOnly,
   type Step,
   type StepContext,
-} from '../../step/step.ts'
+} from '../../step-kit/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { restartMemberClient, seeMemberClient } from './clients.ts'

@@ -11,7 +11,7 @@ import { gapSince } from '../../cluster/turn.ts'
 import { explainError } from '../../evnode/log/errors.ts'
 import { refusedBlock } from '../../evnode/log/state-seen.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
-import { stuck } from '../../step/run-command.ts'
+import { stuck } from '../../step-kit/run-command.ts'
 import {
   type CommonContext,
   done,
@@ -21,7 +21,7 @@ import {
   type Step,
   type StepContext,
   waitFor,
-} from '../../step/step.ts'
+} from '../../step-kit/step.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { seeMemberClient } from './clients.ts'
 import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'

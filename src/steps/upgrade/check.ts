@@ -8,9 +8,9 @@ import { chainOf, pointless, refuseOtherBinary, settingsOf } from '../../cluster
 import { binaryOn } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
-import { refuseBlocked } from '../../step/finding.ts'
-import { onEach, runOk, succeeds } from '../../step/run-command.ts'
-import { done, readsOnly, type Step, type StepContext } from '../../step/step.ts'
+import { refuseBlocked } from '../../step-kit/finding.ts'
+import { onEach, runOk, succeeds } from '../../step-kit/run-command.ts'
+import { done, readsOnly, type Step, type StepContext } from '../../step-kit/step.ts'
 import { peersWithClients } from './clients.ts'
 import { askedOf, type UpgradeFacts } from './facts.ts'
 

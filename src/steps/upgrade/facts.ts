@@ -2,9 +2,9 @@ import type { ChosenImages } from '../../cluster/member/version/choose-images.ts
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
 import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
-import type { GateEvidence, Head, KeptEdits, SeenChain } from '../../step/facts.ts'
-import type { Host, StepContext } from '../../step/step.ts'
-import type { StopTrial } from '../../step/window-figures.ts'
+import type { GateEvidence, Head, KeptEdits, SeenChain } from '../../step-kit/facts.ts'
+import type { Host, StepContext } from '../../step-kit/step.ts'
+import type { StopTrial } from '../../step-kit/window-figures.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** The results of an upgrade's steps. Plain JSON without secrets, because it goes into the journal. */

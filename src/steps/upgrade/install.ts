@@ -12,8 +12,8 @@ import { forgetOld } from '../../cluster/member/version/swap.ts'
 import { updateLauncher } from '../../cluster/single/container.ts'
 import { clientOf } from '../../evm/execution.ts'
 import { makeMember } from '../../host/container/hold.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
-import { done, fact, type Host, notYet, type Step } from '../../step/step.ts'
+import { onEach, runOk } from '../../step-kit/run-command.ts'
+import { done, fact, type Host, notYet, type Step } from '../../step-kit/step.ts'
 import {
   askedOf,
   hasNewNode,

@@ -15,9 +15,9 @@ import { labelledLines } from '../../host/labelled-lines.ts'
 import { dropSnapshot, emptiedIn, snapshotTree, takeSnapshot } from '../../host/listing/snapshot.ts'
 import { asServiceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { orNull, runCommand, runOk, stuck, whyIn } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step } from '../../step/step.ts'
-import type { StopTrial } from '../../step/window-figures.ts'
+import { orNull, runCommand, runOk, stuck, whyIn } from '../../step-kit/run-command.ts'
+import { done, fact, notYet, type Step } from '../../step-kit/step.ts'
+import type { StopTrial } from '../../step-kit/window-figures.ts'
 import { askedOf, hasNewNode, type UpgradeContext, type UpgradeFacts } from './facts.ts'
 
 const copyMaxMs = 6 * 3_600_000

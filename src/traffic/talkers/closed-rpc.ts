@@ -1,8 +1,8 @@
 import { hostPort } from '../../base/host-port.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { isLocalhost } from '../../evnode/config/listeners.ts'
-import { type Finding, warns } from '../../step/finding.ts'
-import type { StepContext } from '../../step/step.ts'
+import { type Finding, warns } from '../../step-kit/finding.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 
 /**
  * Peers whose RPC would be on loopback, although the sequencer's is on an address of its host. evha cannot give them

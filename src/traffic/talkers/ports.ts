@@ -3,8 +3,8 @@ import { splitHostPort } from '../../base/host-port.ts'
 import { defaultClientP2pPort, isLocalhost } from '../../evnode/config/listeners.ts'
 import { socketOf } from '../../host/sockets.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { runOk } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 /** A TCP socket on which a node listens, as its host offers it. */
 export interface OpenPort {

@@ -5,7 +5,7 @@ import { catchUpMs } from '../../../src/chain/da/forced.ts'
 import type { DaContext } from '../../../src/chain/da/route.ts'
 import { readConfig } from '../../../src/evnode/config/config.ts'
 import type { DaClient } from '../../../src/evnode/da.ts'
-import type { Host } from '../../../src/step/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 

@@ -10,7 +10,7 @@ import {
   resumingOnFailure,
 } from '../../../src/chain/da/before-stop.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
-import type { NodesContext } from '../../../src/step/step.ts'
+import type { NodesContext } from '../../../src/step-kit/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { type Answer, recording } from '../../remote/recording.ts'
 

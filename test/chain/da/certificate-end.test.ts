@@ -6,7 +6,7 @@ import { dayMs } from '../../../src/base/time-words.ts'
 import { certificateEndsMs } from '../../../src/chain/da/certificate-end.ts'
 import { certificateFindings } from '../../../src/chain/da/outlook.ts'
 import { known } from '../../../src/check/measured.ts'
-import type { CommonContext, Host } from '../../../src/step/step.ts'
+import type { CommonContext, Host } from '../../../src/step-kit/step.ts'
 import { snapshotWith } from '../../check/snapshot.ts'
 import { selfSigned } from '../../self-signed.ts'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { untilCountedAreSubmitted } from '../../../src/chain/da/progress.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
-import type { CommonContext, Host } from '../../../src/step/step.ts'
+import type { CommonContext, Host } from '../../../src/step-kit/step.ts'
 
 /** The follower counts block 50, and has taken that for its submitted height. The leader begins at 10. */
 async function waited(blocksPerSecond: number, daBatchMs: number): Promise<string | undefined> {

@@ -13,7 +13,7 @@ import { type Limit, limitOf, pollsBehind, type RequestLimit } from '../../../sr
 import type { DaContext } from '../../../src/chain/da/route.ts'
 import { requestBytesMax } from '../../../src/evnode/da.ts'
 import { realWorld } from '../../../src/run/world.ts'
-import type { Host } from '../../../src/step/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
 import { listening } from '../../evnode/guard/fake-da.ts'
 import { nodeIn, scratch } from '../../host/locally.ts'
 import { outputOf } from '../../output-of.ts'

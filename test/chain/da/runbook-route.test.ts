@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { changedDaKeys } from '../../../src/chain/da/runbook-route.ts'
 import { parseUnit } from '../../../src/evnode/unit/file.ts'
 import type { NodeFiles } from '../../../src/host/systemd/started-node.ts'
-import type { CommonContext } from '../../../src/step/step.ts'
+import type { CommonContext } from '../../../src/step-kit/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { type Answer, recording } from '../../remote/recording.ts'
 

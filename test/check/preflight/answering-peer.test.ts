@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { answeringPeer } from '../../../src/check/preflight/answering-peer.ts'
 import type { NodeRpc } from '../../../src/evnode/rpc/rpc.ts'
-import type { StepContext } from '../../../src/step/step.ts'
+import type { StepContext } from '../../../src/step-kit/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
 import { inspectEnvironment } from '../../../src/check/preflight/environment-files.ts'
 import { parseUnit } from '../../../src/evnode/unit/unit.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 

@@ -5,7 +5,7 @@ import { linkFindings, raftLinkFindings, seedingFindings } from '../../../src/ch
 import { isLinked, isOpen } from '../../../src/host/links.ts'
 import type { Remote } from '../../../src/remote/remote.ts'
 import type { CheckReport } from '../../../src/run/api.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { checkText } from '../../../src/ui/text/check.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'

@@ -6,7 +6,7 @@ import { bareHostFindings } from '../../../src/check/preflight/bare-host.ts'
 import { hostFindings } from '../../../src/check/preflight/findings.ts'
 import { mountFindings, readUnmounted } from '../../../src/check/preflight/mounts.ts'
 import { readSurvey, surveyHost } from '../../../src/check/preflight/survey.ts'
-import type { CommonContext, Host } from '../../../src/step/step.ts'
+import type { CommonContext, Host } from '../../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../../host/locally.ts'
 
 const find = (...words: string[]) =>

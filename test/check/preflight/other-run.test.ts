@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
 import { refuseOtherRun } from '../../../src/check/preflight/other-run.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 
 /** The check's result beside the claim of another run, whose decision file has this text. */
 function beside(decision: string): Promise<string> {

@@ -6,7 +6,7 @@ import {
   writableIn,
 } from '../../../src/check/preflight/as-member/writable-environment.ts'
 import { parseUnit } from '../../../src/evnode/unit/unit.ts'
-import type { CommonContext } from '../../../src/step/step.ts'
+import type { CommonContext } from '../../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { WhyNot } from '../../../src/base/why-not.ts'
 import { firstBlockAlone } from '../../../src/cluster/single/first-block.ts'
-import type { CommonContext } from '../../../src/step/step.ts'
+import type { CommonContext } from '../../../src/step-kit/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { type Answer, recording } from '../../remote/recording.ts'
 

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { restartClient, seeNewClient } from '../../../src/evm/upgrade/restart-client.ts'
 import { usualClient } from '../../../src/evnode/execution.ts'
-import type { CommonContext } from '../../../src/step/step.ts'
+import type { CommonContext } from '../../../src/step-kit/step.ts'
 import { shimmedHost } from '../shimmed-host.ts'
 
 const own = { unit: 'el.service', restart: ['systemctl', 'restart', 'el.service'], files: [] }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { installSeeds } from '../../../src/evm/warm-up/fill.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { warmUp } from '../../../src/evm/warm-up/warm-up.ts'
 import type { NodeRpc } from '../../../src/evnode/rpc/rpc.ts'
-import type { Host } from '../../../src/step/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
 import type { MigrationContext, MigrationFacts } from '../../../src/steps/migrate/facts.ts'
 import { executionHosts } from '../../steps/execution-hosts.ts'
 

@@ -1,7 +1,7 @@
 // Which image a name gets. The journey `compose` asks real hosts of both stores, and a registry.
 import { expect, test } from 'vitest'
 import { chooseImages } from '../../../src/cluster/member/version/choose-images.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import type { AskedRestart } from '../../../src/steps/restart/facts.ts'
 import { recording } from '../../remote/recording.ts'
 import { nodeIn } from '../locally.ts'

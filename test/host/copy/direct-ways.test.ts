@@ -5,7 +5,7 @@ import {
   withDirectCopy,
   worthBytes,
 } from '../../../src/host/copy/direct-ways.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { recording } from '../../remote/recording.ts'
 import { nodeIn } from '../locally.ts'
 

@@ -6,7 +6,7 @@ import { type Command, changes, sh } from '../../../src/base/command.ts'
 import { makeDirs } from '../../../src/host/files/files.ts'
 import { installBinary } from '../../../src/host/install-identity.ts'
 import { realOps } from '../../../src/run/state/remote-ops.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { host as sshHost } from '../../remote/ssh-host.ts'
 import { locally, nodeIn, scratch } from '../locally.ts'
 

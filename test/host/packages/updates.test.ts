@@ -7,7 +7,7 @@ import { changes } from '../../../src/base/command.ts'
 import { updateFindings } from '../../../src/check/inspect/updates.ts'
 import { removeGuard } from '../../../src/host/guard/member-guard.ts'
 import { exemptionsDir } from '../../../src/host/packages/needrestart.ts'
-import type { NodesContext } from '../../../src/step/step.ts'
+import type { NodesContext } from '../../../src/step-kit/step.ts'
 import { recording } from '../../remote/recording.ts'
 import { locally, nodeIn, scratch } from '../locally.ts'
 

@@ -1,6 +1,6 @@
 // What an operator types around the gates of a migration, and what may go wrong while one waits.
 import { expect, vi } from 'vitest'
-import { stuck } from '../../../src/step/run-command.ts'
+import { stuck } from '../../../src/step-kit/run-command.ts'
 import { recipe } from '../../documented.ts'
 import { confirm, toFinishGate, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'

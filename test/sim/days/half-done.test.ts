@@ -2,7 +2,7 @@
 // yet" or "done" without an error, and a repeated step must end well.
 import { expect } from 'vitest'
 import type { Remote } from '../../../src/remote/remote.ts'
-import type { Host } from '../../../src/step/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
 import { toFinishGate } from './day.ts'
 import { day } from './days.ts'
 import { atStart, type Context, fail, type Part, type Parts } from './parts.ts'

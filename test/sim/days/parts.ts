@@ -1,7 +1,7 @@
 // Ways to change one step of a procedure for a test. No flag of evha can do that.
 import { EvhaError } from '../../../src/base/errors.ts'
 import { procedures } from '../../../src/run/procedures/all.ts'
-import type { AnyStep, Steps } from '../../../src/step/step.ts'
+import type { AnyStep, Steps } from '../../../src/step-kit/step.ts'
 
 export type Context = Parameters<AnyStep['apply']>[0]
 export type Part = (real: AnyStep) => Partial<AnyStep>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Outcome, Remote } from '../../../src/remote/remote.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { seedData } from '../../../src/steps/migrate/copy-data.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'

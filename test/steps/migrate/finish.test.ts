@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { finish } from '../../../src/steps/migrate/finish.ts'
 
 /** Members whose units are final already, with these states in systemd. */

@@ -1,6 +1,6 @@
 // When the soak accepts that a chain continues: the heads before and after it, from nodes that may be silent.
 import { expect, test } from 'vitest'
-import type { Host, StepContext } from '../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../src/step-kit/step.ts'
 import { soak } from '../../../src/steps/migrate/soak.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeAnswers } from '../../../src/cluster/single/ranking.ts'
-import type { Host } from '../../../src/step/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
 import { chosenAmong, type Known } from '../../../src/steps/recover/choice.ts'
 
 function chosen(stores: readonly number[], raftLog: number, more: Partial<Known> = {}) {

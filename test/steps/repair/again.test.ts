@@ -6,8 +6,8 @@ import { warmUpUnit } from '../../../src/evm/warm-up/place.ts'
 import { Following } from '../../../src/evm/warm-up/progress.ts'
 import { restartStalled } from '../../../src/evm/warm-up/stall-detection.ts'
 import { usualClient } from '../../../src/evnode/execution.ts'
-import type { ClientContext, Host } from '../../../src/step/step.ts'
-import { ofClient } from '../../../src/steps/repair/client-diagnosis.ts'
+import type { ClientContext, Host } from '../../../src/step-kit/step.ts'
+import { diagnoseClient } from '../../../src/steps/repair/client-diagnosis.ts'
 import type { RepairFacts } from '../../../src/steps/repair/facts.ts'
 import { inspectClient } from '../../../src/steps/repair/inspect-client.ts'
 import { leadClient } from '../../../src/steps/repair/led-client.ts'
@@ -94,5 +94,5 @@ test('a client that crashes on its copy is named, and neither `resume` nor a new
   // The client answers at the head, and still evha looks for a donor.
   await expect(clientCopy.begin(context)).rejects.toThrow(/no follower or full node can give the data/)
   const look = await inspectClient({ ...context, run: 'later' }, host, found)
-  expect(look && ofClient(look, 105, 100, false)).toMatchObject({ need: 'fromStart' })
+  expect(look && diagnoseClient(look, 105, 100, false)).toMatchObject({ need: 'fromStart' })
 })

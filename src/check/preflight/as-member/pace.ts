@@ -4,10 +4,10 @@ import { isSlower, raftMsPerBlock, rateInWords } from '../../../evnode/config/bl
 import { isLoopback } from '../../../evnode/config/listeners.ts'
 import type { MeasuredLink } from '../../../evnode/config/timing.ts'
 import type { LoadedRunbook } from '../../../runbook/load.ts'
-import type { PredictedPace } from '../../../step/facts.ts'
-import { blocks, everyNode, type Finding, warns } from '../../../step/finding.ts'
-import { orNull, runOk } from '../../../step/run-command.ts'
-import type { NodesContext } from '../../../step/step.ts'
+import type { PredictedPace } from '../../../step-kit/facts.ts'
+import { blocks, everyNode, type Finding, warns } from '../../../step-kit/finding.ts'
+import { orNull, runOk } from '../../../step-kit/run-command.ts'
+import type { NodesContext } from '../../../step-kit/step.ts'
 import { dialled, largestOf, roundTrips } from '../round-trips.ts'
 
 /** The syncs of one block take less, also on a disk that spins. */

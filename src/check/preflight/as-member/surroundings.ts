@@ -11,9 +11,9 @@ import { containerFiles } from '../../../host/container/launcher.ts'
 import { unsavedFindings } from '../../../host/firewall/firewall.ts'
 import { everyLabelled } from '../../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Finding, warns } from '../../../step/finding.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host, NodesContext } from '../../../step/step.ts'
+import { blocks, type Finding, warns } from '../../../step-kit/finding.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../../../step-kit/step.ts'
 
 export const inspectSurroundings = (spec: NodeSpec, secrets: readonly string[]) =>
   reads(

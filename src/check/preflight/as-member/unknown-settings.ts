@@ -4,8 +4,8 @@ import type { Described } from '../../../evnode/config/settings.ts'
 import { isDefault, undescribed } from '../../../evnode/config/unknown.ts'
 import { defaultsOf } from '../../../host/binary.ts'
 import { fileExists } from '../../../host/files/swap.ts'
-import { blocks, type Finding } from '../../../step/finding.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import { blocks, type Finding } from '../../../step-kit/finding.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 
 /** Blocks a migration that would copy a setting to the other hosts without knowing what it is. */
 export async function unknownSettings(

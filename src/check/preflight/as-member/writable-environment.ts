@@ -7,9 +7,9 @@ import { daStartDir, daStartFile } from '../../../evnode/unit/da-start.ts'
 import { environmentFiles } from '../../../evnode/unit/environment.ts'
 import type { Unit } from '../../../evnode/unit/file.ts'
 import { variable } from '../../../evnode/unit/surroundings.ts'
-import { blocks, type Finding } from '../../../step/finding.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import { blocks, type Finding } from '../../../step-kit/finding.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 
 /** A file or a directory that decides what root runs, and the setting that names it. */
 interface Trusted {

@@ -23,9 +23,9 @@ import {
   type RawFinding,
   warns,
   whereIdle,
-} from '../../../step/finding.ts'
-import { orNull, runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host, NodesContext, StepContext } from '../../../step/step.ts'
+} from '../../../step-kit/finding.ts'
+import { orNull, runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext, StepContext } from '../../../step-kit/step.ts'
 
 /** The place where a client's data is to be replaced, from one inspection of its host. */
 export interface CopyPlace {

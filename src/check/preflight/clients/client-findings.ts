@@ -2,7 +2,7 @@ import { sizeInWords } from '../../../base/byte-words.ts'
 import { silence } from '../../../evm/client-state.ts'
 import { clientFlags, replayMsPerBlock } from '../../../evnode/execution.ts'
 import { urlTarget, withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
-import { blocks, type RawFinding, warns, whereIdle } from '../../../step/finding.ts'
+import { blocks, type RawFinding, warns, whereIdle } from '../../../step-kit/finding.ts'
 import type { ExecutionInspection } from './inspect-execution.ts'
 
 /** What is wrong with one host's client. `here` is the inspection of the source's client; null when there was none. */

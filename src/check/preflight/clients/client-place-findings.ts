@@ -3,8 +3,8 @@ import { isLoopback } from '../../../evnode/config/listeners.ts'
 import { clientFlags, type ExecutionClient } from '../../../evnode/execution.ts'
 import { urlTarget, withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../../runbook/address.ts'
-import { blocks, type Finding, warns } from '../../../step/finding.ts'
-import type { Host } from '../../../step/step.ts'
+import { blocks, type Finding, warns } from '../../../step-kit/finding.ts'
+import type { Host } from '../../../step-kit/step.ts'
 
 /** What is wrong with the addresses of the nodes' clients. `client` has the flags of the sequencer's unit. */
 export function placeFindings(nodes: readonly Host[], client: ExecutionClient): Finding[] {

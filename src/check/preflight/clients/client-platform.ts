@@ -1,9 +1,9 @@
 // evha copies the source's execution client to a host without one, and a program runs only where it was built for.
 import { reads, script } from '../../../base/command.ts'
 import { labelledLines } from '../../../host/labelled-lines.ts'
-import { blocks, type Finding, warns } from '../../../step/finding.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import { blocks, type Finding, warns } from '../../../step-kit/finding.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 
 const inspectPlatform = () =>
   reads(

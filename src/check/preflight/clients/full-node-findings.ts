@@ -1,9 +1,9 @@
 import { reads, script } from '../../../base/command.ts'
 import { away, fullNodeOf } from '../../../evm/warm-up/place.ts'
 import { readResources } from '../../../host/resources.ts'
-import type { Finding } from '../../../step/finding.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host, StepContext } from '../../../step/step.ts'
+import type { Finding } from '../../../step-kit/finding.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../../step-kit/step.ts'
 import { takenPorts } from '../resource-findings.ts'
 
 /**

@@ -6,8 +6,8 @@ import { askEngine, type ExecutionBlock, type ExecutionRpc } from '../../../evno
 import { urlTarget } from '../../../evnode/rpc/json-rpc.ts'
 import type { Answer, Missing } from '../../../evnode/rpc/rpc.ts'
 import { labelledLines } from '../../../host/labelled-lines.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host, NodesContext } from '../../../step/step.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../../../step-kit/step.ts'
 
 /** For one question to a client on its own host. */
 const timeoutMs = 3_000

@@ -3,7 +3,7 @@ import { homeOfStart, isStartedAs, type NodeCommand } from '../../../evnode/unit
 import { unitVariable } from '../../../host/container/compose-file.ts'
 import type { UnitState } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../../../step/finding.ts'
+import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../../../step-kit/finding.ts'
 import type { HostProcess, StarterLine, Starters } from './starters.ts'
 
 /** The processes that run this very node. */

@@ -18,8 +18,8 @@ import {
 } from '../../../host/start-files/start-files.ts'
 import { configPath, genesisPath } from '../../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { onEach, orNull, runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import { onEach, orNull, runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 
 /** A start file that differs from the version that evha has prepared or tried. */
 export interface FileChange {

@@ -20,8 +20,8 @@ import {
   versionIn,
 } from '../../../host/start-files/start-files.ts'
 import { configPath, genesisPath, nodeKeyPath, unitPath } from '../../../host/systemd/unit-files.ts'
-import { orNull, runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import { orNull, runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 import { keyFileOf, type NextFiles, readFutureNode } from './needs.ts'
 
 /** The start files of a host at one moment, and the copies that are missing there. */

@@ -1,9 +1,9 @@
 import { needsFallback } from '../../../base/errors.ts'
 import { fitClient } from '../../../evm/fit-client.ts'
 import { backFlag } from '../../../host/client/process.ts'
-import type { GateEvidence, RankedStores } from '../../../step/facts.ts'
-import { stuck } from '../../../step/run-command.ts'
-import type { ClientContext, Host } from '../../../step/step.ts'
+import type { GateEvidence, RankedStores } from '../../../step-kit/facts.ts'
+import { stuck } from '../../../step-kit/run-command.ts'
+import type { ClientContext, Host } from '../../../step-kit/step.ts'
 import { changedSinceTrial } from './changes.ts'
 
 /**

@@ -5,8 +5,8 @@ import { tryBeside } from '../../../cluster/member/trial/smoke.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { noteTrial } from '../../../host/guard/lost-start-files.ts'
 import { configPath } from '../../../host/systemd/unit-files.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host, StepContext } from '../../../step/step.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../../step-kit/step.ts'
 import { otherAddresses, readFutureNode } from './needs.ts'
 
 /** Returns why the member could not start with its present files; null when it could. */

@@ -25,8 +25,8 @@ import {
 } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { orNull, runOk } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { orNull, runOk } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import { throwawayKey } from './signing.ts'
 import { scratchOf, type TrialContext } from './trial.ts'
 

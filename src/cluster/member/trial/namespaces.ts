@@ -3,8 +3,8 @@ import { readLogLine } from '../../../evnode/log/line.ts'
 import { namespacesIn } from '../../../evnode/rpc/answers.ts'
 import { logOf } from '../../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { runOk, stuck } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { runOk, stuck } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import { type TrialContext, trialUnit } from './trial.ts'
 
 /**

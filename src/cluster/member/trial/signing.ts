@@ -18,8 +18,8 @@ import { endUnit, isUp, logOf } from '../../../host/systemd/systemd.ts'
 import { genesisPath } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runOk, stuck, succeeds, until } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { runOk, stuck, succeeds, until } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import { scratchOf, startTrial, type TrialContext, trialUnit } from './trial.ts'
 
 /** The node tries a signature four times, but a refusal ends the first try. */

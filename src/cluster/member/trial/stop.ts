@@ -27,9 +27,9 @@ import {
 import { askToStop, isUp, logOf } from '../../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runCommand, runOk, until } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
-import type { StopTrial } from '../../../step/window-figures.ts'
+import { runCommand, runOk, until } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
+import type { StopTrial } from '../../../step-kit/window-figures.ts'
 import { howItExecutes, makeThrowawayKey, throwawayKey } from './signing.ts'
 import { endTrials, scratchOf, startTrial, type TrialContext, trialUnit } from './trial.ts'
 

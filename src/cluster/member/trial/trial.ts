@@ -16,9 +16,9 @@ import { isUp, readUnit, stateOption, type UnitState } from '../../../host/syste
 import { unitPath } from '../../../host/systemd/unit-files.ts'
 import { defaults } from '../../../runbook/defaults.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import type { Smoke } from '../../../step/facts.ts'
-import { runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
-import type { Host, StepContext } from '../../../step/step.ts'
+import type { Smoke } from '../../../step-kit/facts.ts'
+import { runCommand, runOk, stuck, until } from '../../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../../step-kit/step.ts'
 
 /** The facts that a trial needs, in every procedure. */
 export interface TrialFacts {

@@ -2,9 +2,9 @@
 
 import { quoteAll } from '../../../base/quote.ts'
 import { type FoundImage, findImage, imagesIn } from '../../../host/container/image-origin.ts'
-import type { GateEvidence } from '../../../step/facts.ts'
-import { onEach, orNull, runOk } from '../../../step/run-command.ts'
-import type { Host, StepContext } from '../../../step/step.ts'
+import type { GateEvidence } from '../../../step-kit/facts.ts'
+import { onEach, orNull, runOk } from '../../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../../step-kit/step.ts'
 import { pointless } from '../../found.ts'
 import { type AskedVersion, again } from './install-binary.ts'
 

@@ -6,9 +6,9 @@ import { binaryOn, readBinary } from '../../../host/binary.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
 import { memberContainer } from '../../../host/container/launcher.ts'
 import { readNodeFiles } from '../../../host/systemd/started-node.ts'
-import type { GateEvidence } from '../../../step/facts.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import type { GateEvidence } from '../../../step-kit/facts.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 import { stagedBuild } from './which-build.ts'
 
 /** `hosts` have a staged build; `image` is the pinned name of `--image`. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { binaryProblem, newerThanTested } from '../../../evnode/version.ts'
 import { type Binary, binaryOn } from '../../../host/binary.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
-import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
+import type { CommonContext, Host, StepContext } from '../../../step-kit/step.ts'
 import { pointless } from '../../found.ts'
 import { newBinary } from './swap.ts'
 

@@ -11,8 +11,8 @@ import { endsOnRefusal, refusesEarlyFinality, whyNodeEnds } from '../../../evnod
 import type { Build } from '../../../evnode/version.ts'
 import { binaryOn } from '../../../host/binary.ts'
 import type { ImageOnHost } from '../../../host/container/image.ts'
-import { onEach } from '../../../step/run-command.ts'
-import type { Host, StepContext } from '../../../step/step.ts'
+import { onEach } from '../../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../../step-kit/step.ts'
 import { pointless } from '../../found.ts'
 import { type AskedVersion, readAskedBinary } from './install-binary.ts'
 

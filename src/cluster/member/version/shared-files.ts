@@ -1,7 +1,7 @@
 import { reads, script } from '../../../base/command.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 
 /** Prints each unit that starts a node on another home, and names the file. */
 export const findSharers = ({ paths, unit, home }: NodeSpec, path: string) =>

@@ -9,8 +9,8 @@ import { disableUnit } from '../../../host/systemd/systemd.ts'
 import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { storeIsFree } from '../../../host/transfer/store.ts'
 import { whoDrives } from '../../../host/who.ts'
-import { runCommand, runOk, until } from '../../../step/run-command.ts'
-import { done, type Host, notYet } from '../../../step/step.ts'
+import { runCommand, runOk, until } from '../../../step-kit/run-command.ts'
+import { done, type Host, notYet } from '../../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 
 /** A copy ends with its link; this waits until its process has released the store. */

@@ -7,7 +7,7 @@ import { nodeCommand, passphraseFileIn } from '../../../evnode/unit/unit.ts'
 import { passphraseFileOf } from '../../../host/service-user.ts'
 import type { SourceFiles } from '../../../host/source-files.ts'
 import { withKeyAt } from '../../../host/transfer/key-place.ts'
-import type { Host } from '../../../step/step.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** The files of the running sequencer, and the configuration that they add up to. */

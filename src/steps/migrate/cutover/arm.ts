@@ -9,8 +9,8 @@ import {
   readyDecision,
 } from '../../../host/fence/decision.ts'
 import { bootId } from '../../../host/systemd/systemd.ts'
-import { contradiction, onEach, runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
-import { done, notYet } from '../../../step/step.ts'
+import { contradiction, onEach, runCommand, runOk, stuck, until } from '../../../step-kit/run-command.ts'
+import { done, notYet } from '../../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { watchScript } from './dead-man.ts'
 

@@ -1,5 +1,5 @@
-import type { NodeStart } from '../../../step/facts.ts'
-import type { Host } from '../../../step/step.ts'
+import type { NodeStart } from '../../../step-kit/facts.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { measureOnce } from './round.ts'
 

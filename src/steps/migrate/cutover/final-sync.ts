@@ -1,7 +1,7 @@
 import { endFullNodes } from '../../../evm/warm-up/end.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
 import type { ListedAhead } from '../../../host/listing/listed-stores.ts'
-import { done, notYet } from '../../../step/step.ts'
+import { done, notYet } from '../../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { type LastCopy, lastPass } from './copy/last-pass.ts'
 import { withPeersListed } from './copy/listed-ahead.ts'

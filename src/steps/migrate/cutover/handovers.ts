@@ -1,5 +1,5 @@
 import type { ListedAhead, Stores } from '../../../host/listing/listed-stores.ts'
-import { Handover } from '../../../step/handover.ts'
+import { Handover } from '../../../step-kit/handover.ts'
 import type { MigrationFacts } from '../facts.ts'
 
 /** All that the steps of the window hand to one another outside of the journal. */

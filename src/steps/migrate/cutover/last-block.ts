@@ -1,7 +1,7 @@
 import { lastProduced } from '../../../chain/blocks.ts'
 import type { LogEvent } from '../../../evnode/log/logs.ts'
 import { readOfflineHeight } from '../../../evnode/store/store.ts'
-import { done, notYet, type Verdict } from '../../../step/step.ts'
+import { done, notYet, type Verdict } from '../../../step-kit/step.ts'
 
 /** What can name N, the sequencer's last block, once the sequencer is stopped. */
 export interface Witnesses {

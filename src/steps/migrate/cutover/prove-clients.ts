@@ -1,9 +1,9 @@
 import { tooFarBehind } from '../../../evm/client-behind.ts'
 import { askClient, type ClientSaid, standOf } from '../../../evm/client-state.ts'
 import { clientOf, executionOf } from '../../../evm/execution.ts'
-import type { ClientStands } from '../../../step/facts.ts'
-import { onEach } from '../../../step/run-command.ts'
-import { fact } from '../../../step/step.ts'
+import type { ClientStands } from '../../../step-kit/facts.ts'
+import { onEach } from '../../../step-kit/run-command.ts'
+import { fact } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** The chain is down meanwhile: a client that takes longer counts as silent. */

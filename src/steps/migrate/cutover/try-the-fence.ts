@@ -2,8 +2,8 @@ import { EvhaError } from '../../../base/errors.ts'
 import { readFenceTried, tryFence } from '../../../host/fence/try-fence.ts'
 import type { HostInspection } from '../../../host/inspect.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
-import { runOk, stuck } from '../../../step/run-command.ts'
-import { done, fact, type Host, notYet, type Verdict } from '../../../step/step.ts'
+import { runOk, stuck } from '../../../step-kit/run-command.ts'
+import { done, fact, type Host, notYet, type Verdict } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /**

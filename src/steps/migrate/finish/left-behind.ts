@@ -5,8 +5,8 @@ import { containerDir } from '../../../host/container/compose-file.ts'
 import { containerFiles } from '../../../host/container/launcher.ts'
 import { guardFiles } from '../../../host/guard/member-guard.ts'
 import { configPath, unitPath } from '../../../host/systemd/unit-files.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 // What the finish tells the operator: what stays on the hosts, and what is left to do by hand.

@@ -7,8 +7,8 @@ import { guardIfPossible } from '../../../host/guard/member-guard.ts'
 import { copyDirs } from '../../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** Moves the permit's assertion into the unit itself, and removes what only the migration needed on this host. */

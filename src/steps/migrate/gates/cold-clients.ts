@@ -1,8 +1,8 @@
 import { clientStartedMs } from '../../../evm/client-start.ts'
 import { clientOf, executionOf } from '../../../evm/execution.ts'
 import { findClients } from '../../../host/client/process.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** For one question to a client on its own host. */

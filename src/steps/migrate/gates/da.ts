@@ -7,8 +7,8 @@ import { isPolled, polledAddress } from '../../../evnode/config/da-polling.ts'
 import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
 import { configOn } from '../../../host/systemd/started-node.ts'
 import { configPath, staged } from '../../../host/systemd/unit-files.ts'
-import { onEach } from '../../../step/run-command.ts'
-import { fact, type Host } from '../../../step/step.ts'
+import { onEach } from '../../../step-kit/run-command.ts'
+import { fact, type Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** DA before the cutover. */

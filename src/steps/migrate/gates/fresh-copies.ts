@@ -1,9 +1,9 @@
 import { askStore, whyNot } from '../../../chain/offline-height.ts'
 import { manyTables, openingMsPerTable } from '../../../evnode/store/store.ts'
-import { onEach } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
-import { fact } from '../../../step/step.ts'
-import type { Opening } from '../../../step/window-figures.ts'
+import { onEach } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
+import { fact } from '../../../step-kit/step.ts'
+import type { Opening } from '../../../step-kit/window-figures.ts'
 import type { LastPass, MigrationContext, MigrationFacts } from '../facts.ts'
 import { catchUp, invocationOf } from '../seed/passes.ts'
 

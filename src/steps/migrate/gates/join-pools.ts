@@ -3,7 +3,7 @@ import type { Gossip, PoolsFact } from '../../../evm/mesh/facts.ts'
 import { watchGossip } from '../../../evm/mesh/gossip.ts'
 import { flawsOf, makeMesh, notesOf } from '../../../evm/mesh/mesh.ts'
 import { namesOf } from '../../../evm/mesh/pairs.ts'
-import type { GateEvidence } from '../../../step/facts.ts'
+import type { GateEvidence } from '../../../step-kit/facts.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { type ReadBlock, readBlock } from '../../../chain/blocks.ts'
-import type { Verified } from '../../../step/facts.ts'
-import type { CommonContext, Host } from '../../../step/step.ts'
+import type { Verified } from '../../../step-kit/facts.ts'
+import type { CommonContext, Host } from '../../../step-kit/step.ts'
 import type { MigrationFacts, OnlyEmpty } from '../facts.ts'
 
 /** On each side of the cutover. */

@@ -3,8 +3,8 @@ import { type WindowPart, windowPartNames } from '../../../base/names.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
 import { daTrips } from '../../../evnode/da.ts'
 import { firstClientBlock, replayBeginsMs } from '../../../evnode/execution.ts'
-import { fact } from '../../../step/step.ts'
-import type { Opening, PredictedPart, Replay, StopTrial } from '../../../step/window-figures.ts'
+import { fact } from '../../../step-kit/step.ts'
+import type { Opening, PredictedPart, Replay, StopTrial } from '../../../step-kit/window-figures.ts'
 import type { LastPass, MigrationContext } from '../facts.ts'
 
 /** The parts of the gap in their order, and their names for the operator. */

@@ -1,5 +1,5 @@
 import type { Queued } from '../../../chain/queue.ts'
-import type { Risky } from '../../../step/risk.ts'
+import type { Risky } from '../../../step-kit/risk.ts'
 
 /** What the queue in the stopped sequencer's store means for the chain's users (node.md: Queue). */
 export function queueInWords(queued: Queued, isEvm: boolean): string {

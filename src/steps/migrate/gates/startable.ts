@@ -1,7 +1,7 @@
 import { portFindings, roomFindings } from '../../../check/preflight/resource-findings.ts'
 import type { ResourceInspection } from '../../../host/inspect.ts'
-import type { Finding } from '../../../step/finding.ts'
-import { stuck } from '../../../step/run-command.ts'
+import type { Finding } from '../../../step-kit/finding.ts'
+import { stuck } from '../../../step-kit/run-command.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** The inspections of the hosts, by name. */

@@ -6,7 +6,7 @@ import { givePermit } from '../../../host/fence/permits.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { installGuard } from '../../../host/guard/member-guard.ts'
 import { enableUnit, reloadUnits } from '../../../host/systemd/systemd.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
 import type { MigrationContext } from '../facts.ts'
 import { type FilePlan, unitIn } from '../plan-files.ts'
 

@@ -4,8 +4,8 @@ import { installClient } from '../../../evm/install/install.ts'
 import type { Unit } from '../../../evnode/unit/unit.ts'
 import { isContained } from '../../../host/container/contained.ts'
 import { installBinary } from '../../../host/install-identity.ts'
-import { onEach } from '../../../step/run-command.ts'
-import { fact } from '../../../step/step.ts'
+import { onEach } from '../../../step-kit/run-command.ts'
+import { fact } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** Gives each peer its directories, the node's binary or container, and an execution client if the chain needs one. */

@@ -13,8 +13,8 @@ import { digestIn, keepIfEdited, listStartFiles, versionIn } from '../../../host
 import { readNodeFiles } from '../../../host/systemd/started-node.ts'
 import { signerPath } from '../../../host/systemd/unit-files.ts'
 import { digestInStream, sendFile } from '../../../host/transfer/send-file.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
-import { fact, type Host } from '../../../step/step.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
+import { fact, type Host } from '../../../step-kit/step.ts'
 import { sendKey } from '../copy-signer.ts'
 import type { MigrationContext } from '../facts.ts'
 

@@ -7,7 +7,7 @@ import { remove } from '../../../host/files/files.ts'
 import { removeGuard } from '../../../host/guard/member-guard.ts'
 import { reloadUnits } from '../../../host/systemd/systemd.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** Makes every host as it was before its preparation; safe to repeat, also on a host that had none. */

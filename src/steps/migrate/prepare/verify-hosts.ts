@@ -4,7 +4,7 @@ import { type InstalledFile, notAsInstalled } from '../../../host/files/install-
 import { guardFiles } from '../../../host/guard/member-guard.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { done, type Host, notYet, type Verdict } from '../../../step/step.ts'
+import { done, type Host, notYet, type Verdict } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import type { FilePlan } from '../plan-files.ts'
 

@@ -1,6 +1,6 @@
 import { type Failover, failOver, settled } from '../../../cluster/failover.ts'
 import { needsProof, proveHold } from '../../../cluster/prove-hold.ts'
-import { fact } from '../../../step/step.ts'
+import { fact } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { expectedOf, membersOf } from '../members.ts'
 

@@ -16,8 +16,8 @@ import { containerFiles, launcherText } from '../../../host/container/launcher.t
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { installBinary } from '../../../host/install-identity.ts'
 import { readNodeFiles } from '../../../host/systemd/started-node.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { Host, StepContext } from '../../../step/step.ts'
+import { runOk } from '../../../step-kit/run-command.ts'
+import type { Host, StepContext } from '../../../step-kit/step.ts'
 import { stageUser } from './stage-host.ts'
 
 /** What production's sequencer runs. */

@@ -3,8 +3,8 @@ import { silence } from '../../../evm/client-state.ts'
 import { clientOn, executionOn } from '../../../evm/execution.ts'
 import { type ExecutionClient, noFeeRecipient, usualClient } from '../../../evnode/execution.ts'
 import { withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
-import { onEach } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { onEach } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** For one question to a client on its own host. */

@@ -2,7 +2,7 @@ import { WhyNot } from '../../../base/why-not.ts'
 import { readBlock } from '../../../chain/blocks.ts'
 import { type AnsweringDa, daUnseen, firstThatAnswers, readBack } from '../../../cluster/single/ask-da.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
-import { fact } from '../../../step/step.ts'
+import { fact } from '../../../step-kit/step.ts'
 import type { MigrationContext, MigrationFacts } from '../facts.ts'
 
 /** How far DA was read, and the highest block of the chain there. */

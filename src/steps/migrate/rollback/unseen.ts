@@ -3,8 +3,8 @@ import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { disarmDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { endRestoring } from '../../../host/start-files/start-files.ts'
 import { bootId } from '../../../host/systemd/systemd.ts'
-import { runOk, until } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { runOk, until } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 
 /** How long to wait for a rebooting host. */

@@ -4,7 +4,7 @@ import { digestCacheOf, passTimeoutMs } from '../../../host/copy/store-list.ts'
 import { copyPass } from '../../../host/copy/store-pass.ts'
 import { keepEarlierDigests } from '../../../host/listing/earlier-digests.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
 import type { LastPass, MigrationContext, MigrationFacts } from '../facts.ts'
 import { movingMs } from '../gates/prediction.ts'
 

@@ -4,7 +4,7 @@ import { heightOf } from '../../../chain/head.ts'
 import { answersInOrder } from '../../../chain/in-order.ts'
 import { type Block, verifySignature } from '../../../evnode/block.ts'
 import { type DaClient, isPruned } from '../../../evnode/da.ts'
-import { fact, type Host } from '../../../step/step.ts'
+import { fact, type Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { SignatureWatch } from './signatures.ts'
 

@@ -7,8 +7,8 @@ import { fileExists } from '../../../host/files/swap.ts'
 import { inspectHostState } from '../../../host/inspect.ts'
 import { isUp } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runOk, stuck } from '../../../step/run-command.ts'
-import { done, notYet } from '../../../step/step.ts'
+import { runOk, stuck } from '../../../step-kit/run-command.ts'
+import { done, notYet } from '../../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 
 /**

@@ -2,7 +2,7 @@ import { executionOn } from '../../../evm/execution.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { exchange } from '../../../evnode/rpc/exchange.ts'
 import { testApplication } from '../../../evnode/unit/rehearsed.ts'
-import type { Host, NodesContext } from '../../../step/step.ts'
+import type { Host, NodesContext } from '../../../step-kit/step.ts'
 import { proxiesOf } from '../../../traffic/proxies.ts'
 
 const answerMaxMs = 10_000

@@ -9,8 +9,8 @@ import {
   parseDecision,
   readDecisionFile,
 } from '../../../host/fence/decision.ts'
-import { runCommand, runOk, stuck } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { runCommand, runOk, stuck } from '../../../step-kit/run-command.ts'
+import type { Host } from '../../../step-kit/step.ts'
 import { nextPlace } from '../next.ts'
 import type { ReplaceContext } from './sides.ts'
 import { putBack, startAsBefore, takeNext } from './swap.ts'

@@ -1,7 +1,7 @@
 import { quorumOf } from '../../../base/quorum.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { onEach, runOk } from '../../../step/run-command.ts'
-import { fact, type Host, type StepContext } from '../../../step/step.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
+import { fact, type Host, type StepContext } from '../../../step-kit/step.ts'
 import type { Change, ReplaceFacts } from '../facts.ts'
 import { nextPlace, readSide, type Side, sparePlace } from '../next.ts'
 

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/check/preflight/clients/client-copy-findings.ts'
 import { type DirectoryState, inspectRestCommand } from '../../../../src/evm/client-copy/rest.ts'
 import { render } from '../../../../src/remote/render.ts'
-import type { Host } from '../../../../src/step/step.ts'
+import type { Host } from '../../../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../../../host/locally.ts'
 
 const peer = { spec: { ...nodeIn('/d'), name: 'node-2' } } as Host

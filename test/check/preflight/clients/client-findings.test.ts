@@ -12,7 +12,7 @@ import {
   readJwt,
 } from '../../../../src/check/preflight/clients/inspect-execution.ts'
 import { noFeeRecipient } from '../../../../src/evnode/execution.ts'
-import type { Host } from '../../../../src/step/step.ts'
+import type { Host } from '../../../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../../../host/locally.ts'
 
 const hash = (digit: string) => `0x${digit.repeat(64)}`

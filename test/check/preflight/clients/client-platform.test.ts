@@ -1,7 +1,7 @@
 import { machine } from 'node:os'
 import { expect, test } from 'vitest'
 import { platformFindings } from '../../../../src/check/preflight/clients/client-platform.ts'
-import type { CommonContext, Host } from '../../../../src/step/step.ts'
+import type { CommonContext, Host } from '../../../../src/step-kit/step.ts'
 import { locally, nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'
 

@@ -7,7 +7,7 @@ import type { Command } from '../../../../src/base/command.ts'
 import { fullNodeFindings } from '../../../../src/check/preflight/clients/full-node-findings.ts'
 import { fullNodeOf } from '../../../../src/evm/warm-up/place.ts'
 import { render } from '../../../../src/remote/render.ts'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import { nodeIn, scratch } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'
 

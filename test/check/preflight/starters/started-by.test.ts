@@ -7,7 +7,7 @@ import type { Command } from '../../../../src/base/command.ts'
 import { refuseWithoutUnit, unitForProcess } from '../../../../src/check/preflight/starters/no-unit.ts'
 import { attachmentOf } from '../../../../src/operate/attach/process.ts'
 import type { NamedHost } from '../../../../src/operate/init/init-hosts.ts'
-import type { StepContext } from '../../../../src/step/step.ts'
+import type { StepContext } from '../../../../src/step-kit/step.ts'
 import { locally, nodeIn, scratch } from '../../../host/locally.ts'
 
 const session = '0::/user.slice/user-1000.slice/session-3.scope'

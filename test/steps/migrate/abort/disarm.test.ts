@@ -1,7 +1,7 @@
 // On a return, the dead-man switches of the peers end, and none before the member that it must stop.
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import { disarm } from '../../../../src/steps/migrate/abort/return-decision.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import { nodeIn } from '../../../host/locally.ts'

@@ -1,6 +1,6 @@
 import type { Command } from '../../../../src/base/command.ts'
 import { permitDropInPath } from '../../../../src/host/systemd/unit-files.ts'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import { nodeIn } from '../../../host/locally.ts'
 import { type Answer, recording } from '../../../remote/recording.ts'

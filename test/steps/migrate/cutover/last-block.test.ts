@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { readLog } from '../../../../src/evnode/log/logs.ts'
-import { done } from '../../../../src/step/step.ts'
+import { done } from '../../../../src/step-kit/step.ts'
 import { lastBlock } from '../../../../src/steps/migrate/cutover/last-block.ts'
 
 const says = (height: number) =>

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
-import type { StepContext } from '../../../../src/step/step.ts'
+import type { StepContext } from '../../../../src/step-kit/step.ts'
 import { handed } from '../../../../src/steps/migrate/cutover/handovers.ts'
 import { proveEqual } from '../../../../src/steps/migrate/cutover/prove-equal.ts'
 import { locally, nodeIn, scratch } from '../../../host/locally.ts'

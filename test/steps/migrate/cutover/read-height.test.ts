@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import { confirmLastHeight } from '../../../../src/steps/migrate/cutover/warm-peers.ts'
 import { nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { NodeStart } from '../../../../src/step/facts.ts'
+import type { NodeStart } from '../../../../src/step-kit/facts.ts'
 import { decide } from '../../../../src/steps/migrate/cutover/decide.ts'
 import { measureAll, measureOnce, roundMaxMs } from '../../../../src/steps/migrate/cutover/round.ts'
 import { atTheDecision, type Shown, started, warm } from './at-the-decision.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import { startingOf } from '../../../../src/steps/migrate/cutover/start-peer.ts'
 import { nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import { killCommand } from '../../../../src/remote/detached.ts'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import { startRest } from '../../../../src/steps/migrate/cutover/start-rest.ts'
 import { unreachable } from '../../../unreachable.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Host } from '../../../../src/step/step.ts'
+import type { Host } from '../../../../src/step-kit/step.ts'
 import { openIn, sha256Of, storesOf, withChanges } from '../../../../src/steps/migrate/cutover/copy/stores.ts'
 
 const entry = (digest: string) => ({ size: 1, digest, dataBytes: 1, touched: '1.5' })

@@ -1,6 +1,6 @@
 // The finish gate may have waited for days, so it does not repeat what the soak saw.
 import { expect, test } from 'vitest'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import { collectFinishEvidence } from '../../../../src/steps/migrate/gates/finish-evidence.ts'
 import { recording } from '../../../remote/recording.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { CommonContext, Host } from '../../../../src/step/step.ts'
+import type { CommonContext, Host } from '../../../../src/step-kit/step.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import { onlyEmpty, onlyEmptyNotes } from '../../../../src/steps/migrate/gates/only-empty.ts'
 

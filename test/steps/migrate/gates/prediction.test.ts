@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SeenWindows } from '../../../../src/step/window-figures.ts'
+import type { SeenWindows } from '../../../../src/step-kit/window-figures.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import {
   predictWindow,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { readResources } from '../../../../src/host/resources.ts'
-import type { StepContext } from '../../../../src/step/step.ts'
+import type { StepContext } from '../../../../src/step-kit/step.ts'
 import { refuseUnstartable, refuseWithoutQuorum } from '../../../../src/steps/migrate/gates/startable.ts'
 import { nodeIn } from '../../../host/locally.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ExecutionClient } from '../../../../src/evnode/execution.ts'
-import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
 import { throwawayClient } from '../../../../src/steps/migrate/rehearse/throwaway-clients.ts'
 import { executionHosts, type TestClient } from '../../execution-hosts.ts'
 

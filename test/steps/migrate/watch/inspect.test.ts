@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { blockOf } from '../../../../src/evnode/block.ts'
-import type { StepContext } from '../../../../src/step/step.ts'
+import type { StepContext } from '../../../../src/step-kit/step.ts'
 import { ChainInspection } from '../../../../src/steps/migrate/watch/inspect.ts'
 import { fixture } from '../../../evnode/fixture.ts'
 

@@ -11,8 +11,8 @@ import {
   unread,
   unreadIn,
 } from '../../../../host/listing/manifest.ts'
-import { onEach, runOk } from '../../../../step/run-command.ts'
-import { fact, type Host } from '../../../../step/step.ts'
+import { onEach, runOk } from '../../../../step-kit/run-command.ts'
+import { fact, type Host } from '../../../../step-kit/step.ts'
 import type { MigrationContext } from '../../facts.ts'
 import { openIn, storesOf, withChanges } from './stores.ts'
 

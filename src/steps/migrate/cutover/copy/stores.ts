@@ -8,7 +8,7 @@ import {
   type Manifest,
   type ManifestEntry,
 } from '../../../../host/listing/manifest.ts'
-import type { Host } from '../../../../step/step.ts'
+import type { Host } from '../../../../step-kit/step.ts'
 
 export function storesOf(source: Host, before: Readonly<Record<string, Listed>>): Stores {
   const here = before[source.spec.name]?.manifest ?? new Map<string, ManifestEntry>()

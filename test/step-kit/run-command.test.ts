@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { mend, whyIn } from '../../src/step/run-command.ts'
-import type { Host } from '../../src/step/step.ts'
+import { mend, whyIn } from '../../src/step-kit/run-command.ts'
+import type { Host } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 
