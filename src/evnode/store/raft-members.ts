@@ -53,18 +53,13 @@ function votersIn(line: string): readonly { readonly id: string; readonly addres
   return Array.isArray(voters) ? voters : []
 }
 
-/**
- * The members in the newest of these `meta.json` of snapshots, one a line, sorted; empty without a complete one. The
- * stand-in of earlier releases wrote other keys than the real node.
- */
+/** The members in the newest of these `meta.json` of snapshots, one a line, sorted; empty without a complete one. */
 export function membersInSnapshots(text: string): readonly string[] {
   const all = text.split('\n').map((line) => {
     const meta = objectOr(line)
     const { Servers: servers } = (meta?.['Configuration'] ?? {}) as { Servers?: unknown }
-    const members = Array.isArray(servers)
-      ? servers.map((one) => memberOf(one?.ID, one?.Address))
-      : votersIn(line).map((one) => memberOf(one?.id, one?.address))
-    return { index: Number(meta?.['Index'] ?? meta?.['index']) || 0, members }
+    const members = Array.isArray(servers) ? servers.map((one) => memberOf(one?.ID, one?.Address)) : []
+    return { index: Number(meta?.['Index']) || 0, members }
   })
   return all.toSorted((one, other) => other.index - one.index)[0]?.members.toSorted() ?? []
 }
