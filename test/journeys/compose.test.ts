@@ -113,7 +113,8 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
   stage('evha is killed in the window: the old container makes blocks again', async (hosts) => {
     if (setUp === 'compose-v1') await onAll(hosts, 'rm /usr/local/lib/docker/cli-plugins/docker-compose')
     await writes({ 'window.budgetSeconds': 120 })(hosts, '')
-    await withRoute(hosts)
+    await runOnHost(hosts, 'node-1', `echo '# older' >> ${loadRunbook(hosts.runbook).source.binary}`)
+    expect(await withRoute(hosts)).toContain('launcher')
     await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
     await makesBlocks(hosts, 'node-1')
     expect(await containersOn(hosts, 'node-1')).toContain(stack.container)

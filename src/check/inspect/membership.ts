@@ -1,5 +1,6 @@
 import { type FoundCluster, findCluster } from '../../cluster/found.ts'
 import { isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
+import { refuseOldPrograms } from '../../cluster/old-programs.ts'
 import { membersInRaftState } from '../../cluster/raft-state.ts'
 import { eventsIn } from '../../host/systemd/log.ts'
 import { refuseBlocked } from '../../step-kit/finding.ts'
@@ -29,7 +30,7 @@ export const raftMembersOf = async (context: CommonContext, host: Host, unit: Me
 
 /**
  * Finds the cluster for a command that takes a node down. Throws EvhaError 'blocked' also when it would count the votes
- * of other members, or of one that an election would leave out.
+ * of other members, or of one that an election would leave out, and beside an old guard or launcher.
  */
 export async function findVotingCluster(context: NodesContext): Promise<FoundCluster> {
   // With an outdated runbook every other refusal would be about a node that has left.
@@ -40,5 +41,6 @@ export async function findVotingCluster(context: NodesContext): Promise<FoundClu
   const found = await findCluster(context)
   const named = await readMembership(context, await probeMembers(context, context.nodes))
   refuseBlocked(membershipFindings(context.runbook, named), true)
+  await refuseOldPrograms(context)
   return found
 }

@@ -1,5 +1,7 @@
 import { reads } from '../../base/command.ts'
+import { nodeCommand, type Unit } from '../../evnode/unit/unit.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
+import { holdsContainer } from '../../host/container/contained.ts'
 import { containerFiles, launcherText, launcherVerbs } from '../../host/container/launcher.ts'
 import { installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -19,20 +21,23 @@ const launcherOf = ({ spec }: Host) => [{ path: spec.binary, text: launcherText(
 const hasOldLauncher = async (context: CommonContext, host: Host) =>
   (await notAsInstalled(context, host, launcherOf(host))) !== null
 
+/** False where the runbook names another program than the unit: no fix may put a launcher there. */
+export const runsOldLauncher = async (context: CommonContext, host: Host, unit: Unit): Promise<boolean> =>
+  holdsContainer(unit) && nodeCommand(unit).binary === host.spec.binary && hasOldLauncher(context, host)
+
 /** True when `evha attach` has put the sequencer's container under a unit. */
 export const isAttached = (context: CommonContext, source: Host): Promise<boolean> =>
   fileExists(context, source, containerFiles(containerDir(source.spec)).held)
 
-/** The launcher of an earlier evha runs a single sequencer only in the operator's own container. */
+/** For a single sequencer, whose procedures never ask for `check --fix`. */
 export async function updateLauncher(context: CommonContext, host: Host): Promise<void> {
   if (await hasOldLauncher(context, host)) await installInOrder(context, host, launcherOf(host))
 }
 
-/** Starts the image as the way back would. An old launcher cannot try that, and a dry run does not update it. */
+/** Starts the image as the way back would. */
 export async function proveWayBack(context: CommonContext, source: Host): Promise<ContainerWayBack> {
   const { name, binary } = source.spec
-  if (!(await isAttached(context, source)) || (await hasOldLauncher(context, source)))
-    return { inTheWay: [], needsSpare: false }
+  if (!(await isAttached(context, source))) return { inTheWay: [], needsSpare: false }
   const tried = reads('try the container of the way back', [binary, launcherVerbs.wayBack], {
     timeoutMs: 120_000,
   })

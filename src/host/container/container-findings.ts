@@ -67,7 +67,7 @@ const lostContainer = ({ name }: NodeSpec, container: string): Finding => ({
   fix: { commands: [['docker', 'kill', container]], undo: 'true' },
 })
 
-const oldLauncher = (spec: NodeSpec): Finding => ({
+export const oldLauncher = (spec: NodeSpec): Finding => ({
   ...warns('launcher-old', spec.name, {
     what: `${spec.binary} is the launcher of another version of evha`,
     why: 'it may lack the fixes of this version',

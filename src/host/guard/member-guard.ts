@@ -109,6 +109,13 @@ export function guardDrift(context: CommonContext, host: Host): Promise<string |
   ])
 }
 
+/** A host without the drop-in may be unable to have a guard. The program is written even where the guard then fails to start. */
+export async function hasOldGuard(context: CommonContext, host: Host): Promise<boolean> {
+  const { dropIn, program } = guardFiles(host.spec)
+  const current = { path: program, text: `${guardTexts(host.spec).programText}\n`, mode: 0o644, owner: '' }
+  return (await notAsInstalled(context, host, [current])) !== null && fileExists(context, host, dropIn)
+}
+
 /** systemd starts the guard a moment after the member's process. */
 const guardStartMs = 2_000
 

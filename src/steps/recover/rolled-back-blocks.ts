@@ -19,7 +19,7 @@ async function heightBeforeRollback(context: RecoverContext, host: Host): Promis
   const read = script('[ ! -e "$1" ] || cat "$1"', file)
   const noted = Number(await runOk(context, host, reads('read where the guard rolled back from', read)))
   if (noted > 0) return noted
-  // The guards of 0.3.0 to 0.5.0 write no such file, and their released words no longer change.
+  // The guards up to 0.5.0 note it only in the log, and a newer guard would come too late. Without it a committed block is lost.
   const find = script('"$@" | grep -F "Both went back" || :', ...lastLogOf(host.spec.unit, linesMax).argv)
   const logged = await runOk(context, host, reads("read the guard's lines in the log", find))
   return Math.max(0, ...[...logged.matchAll(/ from height (\d+) /g)].map(([, height]) => Number(height)))

@@ -5,6 +5,7 @@ import { bareHostFindings, p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { linkFindings } from '../../check/preflight/links.ts'
 import { membersIn } from '../../check/rules/settings.ts'
 import { findCluster } from '../../cluster/found.ts'
+import { refuseOldPrograms } from '../../cluster/old-programs.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { listKeys } from '../../evnode/config/raft-changes.ts'
@@ -44,6 +45,7 @@ export const check: Step<'check', ReplaceFacts> = {
     refuseSameName(change, moved)
     // Before the operator is told to stop a leaver, whose users only a known proxy can hold.
     refuseBlocked(unlisted, true)
+    await refuseOldPrograms({ ...context, nodes: staying })
     await refuseLeaversUp(context, change)
     const cluster = await findCluster({ ...context, nodes: staying })
     const having = [...staying, ...nodes.filter(({ spec }) => spec.name in moved)]

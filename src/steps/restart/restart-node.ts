@@ -35,7 +35,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     const host = nodeAtTurn(context)
     const { binary, image } = askedOf(context)
     await holdNewImages(context, host)
-    // The guard of an earlier evha cannot try a build.
+    // Only a guard can try the build. A member may have none, and a resumed run may find one that is too old for that.
     if ((binary ?? image) !== undefined && (await guardDrift(context, host)) !== null)
       await guardIfPossible(context, host)
     const successor = await successorOf(context, host)

@@ -40,6 +40,7 @@ function ping(call: Call, args: readonly string[]): number {
 
 /** Every simulated host has iptables, curl and openssl. */
 function command({ io }: Call, args: readonly string[]): number {
+  if (args.join(' ') === '-v docker') return 1
   if (!/^-v (iptables|curl|openssl)$/.test(args.join(' ')))
     throw new Error(`nobody has modelled command ${args.join(' ')}`)
   io.out.write(`/usr/sbin/${args[1]}\n`)

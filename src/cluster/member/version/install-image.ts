@@ -12,7 +12,6 @@ import { labelledLines } from '../../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { runOk, stuck } from '../../../step-kit/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../../step-kit/step.ts'
-import { updateLauncher } from '../../single/container.ts'
 import { newCompose } from './swap.ts'
 
 /** The first start of an image of some GB unpacks it. */
@@ -43,7 +42,6 @@ export async function installImage(
     )
   if (found !== undefined) await shareImage(context, host, found)
   const pinned = found?.image ?? name
-  await updateLauncher(context, host)
   const answer = await runOk(context, host, tryImage(host, pinned))
   const value = labelledLines(answer)
   const text = withImage(await runOk(context, host, readSecretFile(compose)), pinned)

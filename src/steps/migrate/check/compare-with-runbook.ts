@@ -12,8 +12,10 @@ import { dialled, largestOf, roundTrips } from '../../../check/preflight/round-t
 import type { Serving } from '../../../check/preflight/starters/who-serves.ts'
 import { buildOf } from '../../../check/preflight/survey.ts'
 import { timingFindings } from '../../../check/preflight/timing-findings.ts'
+import { runsOldLauncher } from '../../../cluster/single/container.ts'
 import { executionFact } from '../../../evm/execution.ts'
 import { nodeCommand } from '../../../evnode/unit/unit.ts'
+import { oldLauncher } from '../../../host/container/container-findings.ts'
 import { type RawFinding, tried } from '../../../step-kit/finding.ts'
 import type { MigrationContext, MigrationFacts } from '../facts.ts'
 import { connectionFindings, cosmosFinding, userFindings } from './findings.ts'
@@ -37,6 +39,9 @@ export async function compareWithRunbook(given: MigrationContext, serving: Servi
   if (files === null) return inspectAll(given, serving, null, findings)
   const cosmos = cosmosFinding(given.source, files)
   if (cosmos !== null) return { findings: [cosmos], facts: null, besideUnits: new Set() }
+  const { source } = given
+  if (await tried(findings, source, () => runsOldLauncher(given, source, files.unit)))
+    findings.push({ ...oldLauncher(source.spec), level: 'blocks' })
   const sequencer = withConfig(files)
   return inspectAll(withLiveDefaults(given, sequencer), serving, sequencer, findings)
 }
