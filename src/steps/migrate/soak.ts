@@ -64,11 +64,34 @@ async function watchHeightsRise(context: MigrationContext): Promise<void> {
   const { soakSeconds } = context.runbook.window
   const before = await lowestThatAnswers(context)
   await context.sleep(soakSeconds * 1_000)
-  const after = await lowestAbove(context, before)
-  if (after <= before) {
-    const waited = soakSeconds + lazyMs(context) / 1_000
-    throw stuck(`no node made a block in ${waited} s; the lowest head is ${after}`)
-  }
+  let heads = await heights(context)
+  const haveRisen = () => heads.every((head) => (head ?? 0) > before)
+  if (haveRisen()) return
+  if (lazyMs(context) > 0) context.tell(`no block came yet: ${lazyWords(context)}`)
+  const timeoutMs = lazyMs(context) + propagationMs
+  await until(context, { timeoutMs, everyMs: 1_000 }, async () => {
+    heads = await heights(context)
+    return haveRisen() || null
+  })
+  if (!haveRisen()) throw stuck(whoStands(context, heads, before, soakSeconds + timeoutMs / 1_000))
+}
+
+/** Tells a chain that stands from a member that does not follow it. */
+function whoStands(
+  context: MigrationContext,
+  heads: readonly (number | null)[],
+  before: number,
+  seconds: number,
+): string {
+  const highest = Math.max(...heads.map((head) => head ?? 0))
+  if (highest <= before && !heads.includes(null))
+    return `no node made a block in ${seconds} s; the lowest head is ${Math.min(...heads.map(Number))}`
+  const behind = votingMembers(context).flatMap(({ spec }, k) => {
+    const head = heads[k] ?? null
+    if (head === null) return `${spec.name} does not answer`
+    return head > before ? [] : `${spec.name} took no block in ${seconds} s, and stands at ${head}`
+  })
+  return `${behind.join('; ')}${highest > before ? `; the chain is at ${highest}` : ''}`
 }
 
 /**
@@ -79,22 +102,8 @@ async function lowestThatAnswers(context: MigrationContext): Promise<number> {
   return answered.length === 0 ? fact(context, 'verifyElection').firstClusterHeight : Math.min(...answered)
 }
 
-/** The time beyond its interval that a lazy chain's block may need to reach every node. */
+/** A block may need this long to reach a busy member. A lazy chain's block needs its interval too. */
 const propagationMs = 10_000
-
-/** The lowest head now. On a lazy chain whose heads have not risen above `before`, it waits until they have. */
-async function lowestAbove(context: MigrationContext, before: number): Promise<number> {
-  const lowest = async () => Math.min(...(await heights(context)).map((height) => height ?? 0))
-  const now = await lowest()
-  if (now > before || lazyMs(context) === 0) return now
-  context.tell(`no block came yet: ${lazyWords(context)}`)
-  const waits = { timeoutMs: lazyMs(context) + propagationMs, everyMs: 1_000 }
-  const risen = await until(context, waits, async () => {
-    const height = await lowest()
-    return height > before ? height : null
-  })
-  return risen ?? lowest()
-}
 
 const heights = (context: MigrationContext): Promise<(number | null)[]> =>
   Promise.all(votingMembers(context).map((host) => heightOf(context, host)))

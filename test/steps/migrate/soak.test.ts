@@ -7,13 +7,14 @@ import { recording } from '../../remote/recording.ts'
 
 type Heads = readonly (number | null)[]
 
-/** Makes a block this many seconds after the start of the soak. */
-interface LazyChain {
+/** The heads rise this many seconds after the start of the soak. */
+interface Late {
   readonly blockAtS: number
+  readonly isLazy: boolean
 }
 
 /** The soak of three members with these heads before and after it; null for a node that does not answer. */
-async function soaked(before: Heads, after: Heads, lazily?: LazyChain): Promise<string> {
+async function soaked(before: Heads, after: Heads, late?: Late): Promise<string> {
   let heads = before
   let nowMs = 0
   const nodes = ['node-1', 'node-2', 'node-3'].map((name) => ({
@@ -25,14 +26,14 @@ async function soaked(before: Heads, after: Heads, lazily?: LazyChain): Promise<
     source: nodes[0],
     peers: nodes.slice(1),
     facts: {
-      ...(lazily === undefined ? {} : { check: { lazyIntervalMs: 90_000 } }),
+      ...(late?.isLazy ? { check: { lazyIntervalMs: 90_000 } } : {}),
       proveEqual: { equal: ['node-2', 'node-3'] },
       verifyElection: { notVoting: {}, firstClusterHeight: 100 },
     },
     runbook: { window: { soakSeconds: 60 } },
     sleep: async (ms: number) => {
       nowMs += ms
-      if (nowMs >= (lazily?.blockAtS ?? 0) * 1_000) heads = after
+      if (nowMs >= (late?.blockAtS ?? 0) * 1_000) heads = after
     },
     now: () => nowMs,
     tell: () => undefined,
@@ -53,7 +54,7 @@ async function soaked(before: Heads, after: Heads, lazily?: LazyChain): Promise<
   )
 }
 
-const standsStill = (height: number) => `no node made a block in 60 s; the lowest head is ${height}`
+const standsStill = (height: number) => `no node made a block in 70 s; the lowest head is ${height}`
 
 test.each<readonly [what: string, before: Heads, after: Heads, says: string]>([
   ['all have got blocks', [110, 110, 110], [170, 170, 169], 'goes on'],
@@ -61,16 +62,30 @@ test.each<readonly [what: string, before: Heads, after: Heads, says: string]>([
   ['none has got one; one was silent before', [110, null, 110], [110, 110, 110], standsStill(110)],
   ['none has got one; all were silent before', [null, null, null], [100, 100, 100], standsStill(100)],
   ['all have; one was silent before', [110, null, 110], [170, 170, 170], 'goes on'],
-  ['one is silent in the end', [110, 110, 110], [170, null, 170], standsStill(0)],
+  [
+    'one is silent in the end',
+    [110, 110, 110],
+    [170, null, 170],
+    'node-2 does not answer; the chain is at 170',
+  ],
+  [
+    'one does not follow',
+    [110, 110, 110],
+    [170, 170, 110],
+    'node-3 took no block in 70 s, and stands at 110; the chain is at 170',
+  ],
 ])('%s', async (_, before, after, says) => expect(await soaked(before, after)).toBe(says))
+
+test('busy members that take their block a few seconds after the soak continue', async () =>
+  expect(await soaked([110, 110, 110], [111, 111, 111], { blockAtS: 65, isLazy: false })).toBe('goes on'))
 
 test('a lazy chain that makes a block after its interval continues, however short the soak', async () => {
   const [before, after] = [
     [110, 110, 110],
     [111, 111, 111],
   ]
-  expect(await soaked(before, after, { blockAtS: 140 })).toBe('goes on')
-  expect(await soaked(before, after, { blockAtS: 200 })).toBe(
-    'no node made a block in 150 s; the lowest head is 110',
+  expect(await soaked(before, after, { blockAtS: 140, isLazy: true })).toBe('goes on')
+  expect(await soaked(before, after, { blockAtS: 200, isLazy: true })).toBe(
+    'no node made a block in 160 s; the lowest head is 110',
   )
 })
