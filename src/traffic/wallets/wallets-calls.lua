@@ -93,7 +93,9 @@ core.register_action("await_commit", { "http-res" }, function(txn)
   local function may_wait() return client.eraMs < sentMs and not isOver and age(cameMs) <= waitMaxMs and not is_given_up() end
   client.heardMs, busyMs = cameMs, cameMs
   repeat
-    client.isWanted = client.isWanted or client.begun < round or client.isRefusing
+    if client.begun < round then glance(client) end
+    if client.answered >= round then break end
+    client.isWanted = client.isWanted or client.begun < round and not client.loan or client.isRefusing
     core.msleep(client.napMs)
   until client.answered >= round or not may_wait()
   local head = client.last
@@ -101,7 +103,7 @@ core.register_action("await_commit", { "http-res" }, function(txn)
   while client.committed < head.number do
     if not may_wait() or is_alone(client) then return end
     for _, other in ipairs(clients) do other.isWanted = true end
-    core.msleep(math.max(client.napMs, math.min(20, age(cameMs) // 2)))
+    core.msleep(math.max(client.napMs, math.min(napMaxMs, age(cameMs) // 2)))
   end
   if client.eraMs >= sentMs then return end
   show(head.number, head.hash)

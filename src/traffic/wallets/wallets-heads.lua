@@ -10,6 +10,8 @@ local patienceMs = 2000
 local silenceMaxMs = 15000
 -- A client that lacks more of the committed blocks is a new or a stale one, and not a member that was rewound.
 local rewoundBlocksMax = 100
+-- An answer that waits looks this often at least. A connection that `glance` has had for longer than `loanMs` is given up.
+local napMaxMs, loanMs = 20, 50
 local backends = { "chain", "heavy" }
 
 local named = {}
@@ -167,13 +169,14 @@ local function is_astray(client, new)
   return false
 end
 
-local function inspect(client)
-  local stored = stored_by_single(client)
+-- `new` is a head that `glance` has just got.
+local function inspect(client, new)
+  local stored, status = new and -1 or stored_by_single(client), 200
   client.askedMs = now()
-  local new, status = ask_block(client, "latest")
+  if not new then new, status = ask_block(client, "latest") end
   if new and client.last and not continues(client, client.last, new) then begin_era(client) end
   client.isAstray = new and is_astray(client, new)
-  client.napMs, client.askedMs = math.max(1, math.min(20, age(client.askedMs) // 2)), nil
+  client.napMs, client.askedMs = math.max(1, math.min(napMaxMs, age(client.askedMs) // 2)), nil
   client.isRefusing = status == 429
   if client.isRefusing then
     -- A full client is busy, not dead: its calls go on.
@@ -192,17 +195,41 @@ local function inspect(client)
   judge()
 end
 
+-- HAProxy's Lua cannot wake another task, and its shortest sleep takes 2 ms. So while `follow` rests, an answer borrows its
+-- connection and asks by itself. HAProxy may end that answer at any moment, so `follow` still judges every new head.
+local function glance(client)
+  local isQuick = client.head and client.napMs < napMaxMs and not client.isRefusing and not client.lacksHeaders
+  if not (isQuick and client.isResting and client.socket) or client.isWanted then return end
+  local loan = { socket = client.socket, sinceMs = now() }
+  client.loan, client.socket, client.begun = loan, nil, client.begun + 1
+  local new = block_in((ask(loan, "/", question(1, "eth_getHeaderByNumber", '["latest"]'))))
+  if client.loan ~= loan then return hang_up(loan) end
+  client.loan, client.socket = nil, loan.socket
+  if new and new.hash == client.last.hash then
+    client.answered = client.begun
+  else
+    client.isResting, client.glanced = false, new
+  end
+end
+
 -- Asks at once when an answer waits or the client lacks a shown block, and else after a rest.
 local function follow(client)
-  client.begun, client.isWanted = client.begun + 1, false
-  inspect(client)
+  local glanced = client.glanced
+  client.isResting, client.glanced = false, nil
+  if not glanced then client.begun, client.isWanted = client.begun + 1, false end
+  inspect(client, glanced)
   local beganMs = now()
   if client.isRefusing then core.msleep(20) end
-  while not (client.isWanted and client.head) and age(beganMs) < restMs do
+  client.isResting = true
+  while client.isResting and not (client.isWanted and client.head) and age(beganMs) < restMs do
     local isBusy = age(busyMs) < restMs
     core.msleep(isBusy and 1 or 10)
     if isBusy and client.isOpen and client.head.number < shown and age(beganMs) >= 5 then break end
+    if client.loan and age(client.loan.sinceMs) > loanMs then break end
   end
+  client.isResting = false
+  while client.loan and age(client.loan.sinceMs) <= loanMs do core.msleep(1) end
+  client.loan = nil
 end
 
 local function is_up(name) return server("role-" .. name, "rpc"):get_stats().status:find("^UP") ~= nil end

@@ -46,6 +46,37 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     expect(await result()).toMatch(/^[ac] 0xa4$/)
   })
 
+  test('an answer below a known head leaves without a sleep', async () => {
+    const nap = 'core.msleep(client.napMs)'
+    const edit = (lua: string) => {
+      expect(lua).toContain(nap)
+      return lua.replace(nap, 'core.msleep(60000)')
+    }
+    const { result } = await cluster({ edit })
+    // An answer does sleep when it meets a question that is under way.
+    await expect.poll(() => early(result().catch(() => 'ended')), soon).toMatch(/0xa1$/)
+  })
+
+  test('a caller that leaves during its question for the head holds up nobody, and frees no block', async () => {
+    const { a, b, c, result, readers } = await cluster()
+    c.role = 'down'
+    await readers('b')
+    const caller = new AbortController()
+    b.heads = () => {
+      if (b.asked.length === 0 || caller.signal.aborted) return undefined
+      caller.abort()
+      return gate().opened
+    }
+    await expect(result(who, { signal: caller.signal })).rejects.toThrow()
+    expect(await result()).toMatch(/ 0xa1$/)
+    await readers('b')
+    b.blocks.push('0xa2')
+    const answer = result()
+    expect(await early(answer)).toBe('waits')
+    a.blocks.push('0xa2')
+    expect(await answer).toMatch(/ 0xa2$/)
+  })
+
   test('a receipt that one caller got exists for every caller, also after a reload', async () => {
     const { all, a, b, c, ask, result, proxy, hold } = await cluster()
     for (const one of all) one.mined.set('0xf1', 2)
