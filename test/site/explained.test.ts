@@ -5,6 +5,7 @@ import { scratch } from '../journal/scratch.ts'
 import { judgeActions, type Recovery } from './explained.ts'
 import { type Fault, faultsOf, isFault, noteIfFault } from './faults.ts'
 import { eventsIn, GuardJournals } from './guard-actions.ts'
+import { isOverloaded } from './machine-load.ts'
 
 const ends = 'The guard ends the process, and systemd starts it again.'
 const said = {
@@ -30,8 +31,15 @@ const eventsOf = (told: Told, host = 'node-1') =>
   )
 const lasting = (from: number, to: number): Fault => ({ what: 'a fault', fromMs: from * 1e3, toMs: to * 1e3 })
 
-function judged(told: Told, faults: readonly Fault[] = [], recoveries: readonly Recovery[] = []) {
-  const { unexplained, overload } = judgeActions(eventsOf(told), faults, recoveries)
+const always = [{ fromMs: 0, toMs: 1e9 }]
+
+function judged(
+  told: Told,
+  faults: readonly Fault[] = [],
+  recoveries: readonly Recovery[] = [],
+  overloaded = always,
+) {
+  const { unexplained, overload } = judgeActions(eventsOf(told), faults, recoveries, overloaded)
   return [unexplained, overload].map((events) => events.map(({ atMs }) => atMs / 1e3))
 }
 
@@ -80,7 +88,7 @@ test('a lead that no guard took explains the remedies after it', () => {
 
 test('a lead that is lost after restarts explains that of a stale successor, and none for finality', () => {
   const others = eventsOf({ 50: 'stale', 90: 'unread', 95: 'stale' }, 'node-2')
-  const { unexplained } = judgeActions([...others, ...eventsOf({ 100: 'lost' })], [])
+  const { unexplained } = judgeActions([...others, ...eventsOf({ 100: 'lost' })], [], [], always)
   expect(unexplained).toEqual(others.slice(0, 2))
 })
 
@@ -90,6 +98,27 @@ test('a hand-over does not explain the next one', () => {
 
 test('one hang is put down to the machine, with what follows from it, and a later one is not', () => {
   expect(judged({ 100: 'hang', 110: 'hang', 150: 'stuck', 400: 'hang' })).toEqual([[400], [100]])
+})
+
+test.each(['lost', 'hang'] as const)('only measured overload just before it excuses: %s', (what) => {
+  const withOverload = (...seconds: number[]) =>
+    judged(
+      { 100: what, 140: 'stuck' },
+      [],
+      [],
+      seconds.map((at) => ({ fromMs: at * 1e3, toMs: (at + 1) * 1e3 })),
+    )
+  expect(withOverload()).toEqual([[100, 140], []])
+  expect(withOverload(60, 101)).toEqual([[100, 140], []])
+  expect(withOverload(80)).toEqual([[], [100]])
+})
+
+test('a machine is overloaded when processes queue, wait for a resource, or stand still', () => {
+  const busy = { queue: 0.6, waits: { cpu: 0.4, io: 0.1, memory: 0 }, lateMs: 20 }
+  const waiting = ['cpu', 'io', 'memory'].map((one) => ({ waits: { ...busy.waits, [one]: 0.9 } }))
+  expect(isOverloaded(busy)).toBe(false)
+  for (const change of [{ queue: 1.2 }, { lateMs: 900 }, ...waiting])
+    expect(isOverloaded({ ...busy, ...change })).toBe(true)
 })
 
 const onHost = (command: string) => ['exec', 'node-1', command]

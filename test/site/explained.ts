@@ -9,15 +9,17 @@ const toldWithinMs = 10_000
 /** A leader that has been ended or replaced logs the loss of its lead within this time. */
 const endsWithinMs = 30_000
 
-/** By `toMs`, every member had included a block that was made after `fromMs`. */
-export interface Recovery {
+interface Period {
   readonly fromMs: number
   readonly toMs: number
 }
 
+/** By `toMs`, every member had included a block that was made after `fromMs`. */
+export type Recovery = Period
+
 export interface Judged {
   readonly unexplained: readonly Event[]
-  /** What no injected fault explains, and is put down to an overloaded machine. */
+  /** What no injected fault explains, and is put down to the measured overload of the machine. */
   readonly overload: readonly Event[]
 }
 
@@ -33,12 +35,14 @@ function explains({ fromMs, toMs }: Fault, atMs: number, recoveries: readonly Re
 
 /**
  * `events` are oldest first. An overloaded machine is a fault that nobody injects. It shows as a lost lead that no guard
- * caused, or as a hang. Only one hang is believed, because a wrong rule for hangs strikes again.
+ * caused, or as a hang. Only one hang is believed, because a wrong rule for hangs strikes again. Neither is believed
+ * unless overload was measured just before it.
  */
 export function judgeActions(
   events: readonly Event[],
   faults: readonly Fault[],
-  recoveries: readonly Recovery[] = [],
+  recoveries: readonly Recovery[],
+  overloaded: readonly Period[],
 ): Judged {
   const [unexplained, overload]: [Event[], Event[]] = [[], []]
   const isByGuard = ({ host, atMs }: Event) =>
@@ -56,10 +60,11 @@ export function judgeActions(
       ...overload.map((one) => ({ what: one.said, fromMs: one.atMs, toMs: one.atMs })),
     ]
     if (causes.some((cause) => explains(cause, atMs, recoveries))) continue
-    if (kind === 'lost lead') {
-      if (!isByGuard(event)) overload.push(event)
-    } else if (kind === 'restart' && hangs.test(said) && !overload.some((one) => one.kind === 'restart'))
-      overload.push(event)
+    if (kind === 'lost lead' && isByGuard(event)) continue
+    const isFirstHang =
+      kind === 'restart' && hangs.test(said) && !overload.some((one) => one.kind === 'restart')
+    const wasOverloaded = overloaded.some(({ fromMs, toMs }) => fromMs <= atMs && atMs - toMs <= endsWithinMs)
+    if ((kind === 'lost lead' || isFirstHang) && wasOverloaded) overload.push(event)
     else unexplained.push(event)
   }
   // A starved leader is the last to notice the election, in which a guard may have ended a stale successor.

@@ -4,6 +4,7 @@ import { DaRecord } from './da-record.ts'
 import { healsWithinMs, judgeActions, type Recovery } from './explained.ts'
 import { faultsOf } from './faults.ts'
 import { type Event, GuardJournals } from './guard-actions.ts'
+import { recordOverload } from './machine-load.ts'
 import { type LoggedBlock, loggedBlocks } from './raft-logs.ts'
 import type { Sources } from './site.ts'
 
@@ -13,6 +14,8 @@ export type Place = (typeof places)[number]
 /** A DA that demands tokens must let this one read. */
 export const witnessToken = 'token-of-the-witness'
 const pageBlocks = 50
+/** From the start of the process, because a witness also judges what happened before it was made. */
+const overloaded = recordOverload()
 
 const lineOf = ({ atMs, host, kind, said }: Event) =>
   `${new Date(atMs).toISOString().slice(11, 19)} ${host}, ${kind}: ${said.slice(0, 300)}`
@@ -87,7 +90,7 @@ export class Witness {
   }
 
   /**
-   * A line for each restart, hand-over or submission by a guard that no fault explains. Once `notFinal` has found all
+   * A line for each lost lead, and each restart, hand-over or submission by a guard, that no fault explains. Once `notFinal` has found all
    * members final, earlier faults explain nothing more. Prints what it puts down to an overloaded machine.
    */
   async unexplained(): Promise<string[]> {
@@ -98,6 +101,7 @@ export class Witness {
       await this.#journals.events(),
       faultsOf(dir),
       this.#recoveries,
+      overloaded,
     )
     for (const line of overload.map(lineOf).filter((one) => !this.#toldOverload.has(one))) {
       this.#toldOverload.add(line)
