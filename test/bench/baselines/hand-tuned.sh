@@ -1,8 +1,8 @@
 #!/bin/sh
 # What somebody who knows the node well would write for the shortest window: connections opened before; Raft directories
-# bootstrapped before, each node in a network of its own; tar that skips holes, to all peers at once; q-1 peers up and
-# waiting; then the next; the rest once the cluster makes blocks. It proves nothing and fences nothing: an error in the
-# window is the operator's to undo.
+# bootstrapped before, each node in a network of its own; no wait for the sequencer's flush to DA; tar that skips holes,
+# to all peers at once; q-1 peers up and waiting; then the next; the rest once the cluster makes blocks. It proves nothing
+# and fences nothing: an error in the window is the operator's to undo.
 #
 #   hand-tuned.sh prepare     before the window, while the chain runs
 #   hand-tuned.sh cutover
@@ -48,6 +48,18 @@ rm -rf "$scratch"
 HOST
 }
 
+# The node makes no block after `reaper stopped`, and would then wait up to 10 s for DA. The log is polled, because
+# `journalctl -f` learns of a line up to 250 ms late.
+# shellcheck disable=SC2016
+end_sequencer='run=$(systemctl show ev-node --property=InvocationID --value) && systemctl stop --no-block ev-node && {
+  for _ in $(seq 500); do
+    if journalctl -q -o cat -n 200 "_SYSTEMD_INVOCATION_ID=$run" | grep -q "reaper stopped"; then break; fi
+    sleep 0.02
+  done
+  systemctl kill --signal=SIGKILL ev-node 2> /dev/null
+  systemctl stop ev-node
+}'
+
 # The node's log from its start on: nobody waits longer than it has to.
 await() { on "$1" "timeout 60 sh -c 'journalctl -q -f -n 200 -u ev-node --since -30s | grep -q -m 1 -E \"$2\"'"; }
 
@@ -63,7 +75,7 @@ case ${1:-} in
     for peer in $others; do
       copies="$copies tar --sparse -cf - data | $from_first root@$("$ADDRESS_OF" "$peer") 'tar -C /var/lib/ev-node --sparse -xpf -' &"
     done
-    on "$first" "systemctl stop ev-node && cd /var/lib/ev-node && { $copies wait; }"
+    on "$first" "$end_sequencer && cd /var/lib/ev-node && { $copies wait; }"
 
     # shellcheck disable=SC2086
     set -- $others
