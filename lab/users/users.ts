@@ -126,7 +126,7 @@ export class Users {
   }
 }
 
-function contentOf(answer: Json): { timeMs: number; transactions: string[] } | undefined {
+export function contentOf(answer: Json): { timeMs: number; transactions: string[] } | undefined {
   const header = blockOf(answer)?.header
   if (header === undefined) return undefined
   const data = isObject(answer['block']) ? answer['block']['data'] : undefined

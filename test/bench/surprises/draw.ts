@@ -18,8 +18,8 @@ export interface Surprise {
   readonly host: string
   readonly what: string
   strike(): Promise<unknown>
-  /** Ends a throttle or a cut. A file stays as it is. */
-  lift(): Promise<unknown>
+  /** Ends a throttle or a cut. A file stays as it is. Returns whether the fault has changed anything. */
+  lift(): Promise<boolean>
 }
 
 type Drawn = Pick<Surprise, 'what' | 'strike' | 'lift'>
@@ -38,6 +38,15 @@ const listFiles = (home: string) =>
   `find ${home} /var/lib/ev-node-client /opt/ev-node /etc/ev-node /etc/default/ev-node /etc/systemd/system/{ev-node,evha-}* /var/lib/evha \\
     '(' -name '*evha-old*' -o -name '*evha-damaged*' -o -path /var/lib/evha/old -o -path /var/lib/evha/runs ')' -prune -o -type f -printf '%s %b %p\\n' 2> /dev/null | sort -k 3`
 
+/** Runs a command on a file, and prints `changed` if its size, its mode or its first megabyte differs afterwards. */
+export const strikeFile = (command: string, path: string): string =>
+  `state() { stat -c '%s %a' ${quote(path)}; head -c 1M ${quote(path)} | cksum; } 2> /dev/null
+   before=$(state); ${command} ${quote(path)} && { [ "$(state)" = "$before" ] || echo changed; }`
+
+/** Reads the rules of `iptables -v -S`. */
+export const hasDropped = (rules: string, port: number): boolean =>
+  rules.split('\n').some((rule) => rule.includes(`--dport ${port} `) && /-c [1-9].* -j DROP/.test(rule))
+
 async function drawFile(hosts: Hosts, host: string, random: Random): Promise<Drawn> {
   const { home } = loadRunbook(hosts.runbook).nodes.find(({ name }) => name === host) ?? { home: '' }
   const files = [
@@ -54,13 +63,14 @@ async function drawFile(hosts: Hosts, host: string, random: Random): Promise<Dra
     ['zeroed', `fallocate --punch-hole --length ${Math.max(1, Number(size))}`],
     ['unreadable', 'chmod 000'],
   ])
+  let hasChanged = false
   return {
     what: `${path} is ${how}`,
-    strike: () => {
+    strike: async () => {
       noteMoment(hosts.dir, `${path} is ${how}`)
-      return runOnHost(hosts, host, `${command} ${quote(path)}`)
+      hasChanged = (await runOnHost(hosts, host, strikeFile(command, path))).stdout.includes('changed')
     },
-    lift: () => Promise.resolve(),
+    lift: () => Promise.resolve(hasChanged),
   }
 }
 
@@ -74,7 +84,7 @@ function drawThrottle(hosts: Hosts, host: string, random: Random): Drawn {
   return {
     what: `its ${resource} is limited to ${limit} ${unit}`,
     strike: () => hosts.throttle(host, resource, limit),
-    lift: () => hosts.throttle(host, resource, 0),
+    lift: () => hosts.throttle(host, resource, 0).then(() => true),
   }
 }
 
@@ -91,10 +101,25 @@ async function drawPort(hosts: Hosts, host: string, random: Random): Promise<Dra
     ...[...own.filter((one) => one !== 22), daPort].map((one) => ['outgoing', 'OUTPUT', one] as const),
   ])
   // From outside, because the port may be that of SSH.
+  const iptables = (words: string) =>
+    String(
+      execFileSync('nsenter', [
+        ...networkOf(hosts.dir, host),
+        ...`iptables-legacy -w -t raw ${words}`.split(' '),
+      ]),
+    )
   const rule = async (verb: string) => {
-    const words = `iptables-legacy -w -t raw ${verb} ${chain} -p tcp --dport ${port} -j DROP`
-    noteMoment(hosts.dir, words)
-    execFileSync('nsenter', [...networkOf(hosts.dir, host), ...words.split(' ')])
+    const words = `${verb} ${chain} -p tcp --dport ${port} -j DROP`
+    noteMoment(hosts.dir, `iptables ${words}`)
+    iptables(words)
   }
-  return { what: `${way} packets to port ${port} are lost`, strike: () => rule('-I'), lift: () => rule('-D') }
+  return {
+    what: `${way} packets to port ${port} are lost`,
+    strike: () => rule('-I'),
+    lift: async () => {
+      const rules = iptables(`-v -S ${chain}`)
+      await rule('-D')
+      return hasDropped(rules, port)
+    },
+  }
 }

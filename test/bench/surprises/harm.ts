@@ -16,10 +16,12 @@ export interface Sample {
 }
 
 /** In seconds: for how long each harm must have lasted. */
-const lasts = { down: 15, unserved: 20, out: 30, slow: 60, notFinal: 90 }
+const lasts = { down: 15, unserved: 20, out: 30, failing: 60, slow: 60, notFinal: 90 }
 
 /** Two thirds of the pace, less the few blocks by which two counts of one minute differ. */
 const slowShare = 0.6
+/** Failovers explain a pace down to this one. */
+const crawlShare = 0.3
 
 /** The harms that hold at the last sample. Samples come every few seconds, the oldest first. */
 export function harmsIn(samples: readonly Sample[], names: readonly string[], blockMs: number): string[] {
@@ -36,24 +38,32 @@ export function harmsIn(samples: readonly Sample[], names: readonly string[], bl
   }
   const headAt = (sample: Sample) =>
     Math.max(...samples.flatMap(({ atMs, heads }) => (atMs <= sample.atMs ? Math.max(...heads) : [])))
-  const isSlow = (seconds: number) => {
+  const isBelow = (share: number, seconds: number) => {
     const all = during(seconds)
     const [first = last] = all
     const rises = all.filter((one, k) => headAt(one) > headAt(all[k - 1] ?? one)).map(({ atMs }) => atMs)
     const longestMs = Math.max(0, ...rises.map((atMs, k) => atMs - (rises[k - 1] ?? first.atMs)))
     // One downtime that has ended is a harm of the past.
     const spanMs = last.atMs - first.atMs - (longestMs >= 1_000 * lasts.down ? longestMs : 0)
-    return headAt(last) - headAt(first) < (slowShare * spanMs) / blockMs
+    return headAt(last) - headAt(first) < (share * spanMs) / blockMs
+  }
+  const isSlow = (share: number) => isBelow(share, lasts.slow) && isBelow(share, lasts.slow / 3)
+  const mostlyFails = (seconds: number) => {
+    const all = during(seconds)
+    return 2 * all.filter(({ isServed }) => !isServed).length > all.length
   }
   const [longAgo] = during(lasts.notFinal)
   const harms = {
     'no block comes': always(lasts.down, (one, first) => headAt(one) === headAt(first)),
     'no request is served': always(lasts.unserved, ({ isServed }) => !isServed),
-    // A failover is no slow pace.
-    'blocks are slow':
-      always(lasts.slow, ({ leader }) => leader === last.leader) &&
-      isSlow(lasts.slow) &&
-      isSlow(lasts.slow / 3),
+    // Two served requests in a row end an outage.
+    'most requests fail':
+      mostlyFails(lasts.failing) &&
+      mostlyFails(lasts.failing / 3) &&
+      samples.slice(-2).some(({ isServed }) => !isServed),
+    'blocks are slow': isSlow(
+      always(lasts.slow, ({ leader }) => leader === last.leader) ? slowShare : crawlShare,
+    ),
     // A height that still rises belongs to a cluster that catches up.
     'blocks do not become final':
       longAgo !== undefined &&
@@ -69,12 +79,14 @@ export function harmsIn(samples: readonly Sample[], names: readonly string[], bl
   return Object.entries(harms).flatMap(([harm, holds]) => (holds ? harm : []))
 }
 
-const [everyMs, answerMs, samplesKept] = [2_000, 5_000, 100]
+const [everyMs, answerMs, samplesKept] = [2_000, 5_000, 300]
 
 /** Samples the cluster until it is stopped. Each sample sends one request of a user through the proxy. */
 export class Outcomes {
   /** Every harm that has held at some time. */
   readonly seen = new Set<string>()
+  /** The transactions that the proxy has accepted. Those of an EVM chain's witness are only reads. */
+  readonly accepted: string[] = []
   readonly #hosts: Hosts
   readonly #blockMs: number
   readonly #samples: Sample[] = []
@@ -85,6 +97,10 @@ export class Outcomes {
     this.#hosts = hosts
     this.#blockMs = blockMs
     this.#sampling = this.#sample()
+  }
+
+  get samples(): readonly Sample[] {
+    return this.#samples
   }
 
   get harms(): string[] {
@@ -141,13 +157,16 @@ export class Outcomes {
     const isEvm = this.#hosts.application.name === 'evm'
     const open = connectOn(this.#hosts.dir, 'da', addressOf('da'), isEvm ? 8545 : 9090)
     const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_blockNumber', params: [] })
+    const transaction = `witness=${Date.now()}`
     const answer = await exchange(open, {
       method: 'POST',
       timeoutMs: answerMs,
       ...(isEvm
         ? { path: '/', body: call, headers: { 'content-type': 'application/json' } }
-        : { path: '/tx', body: `witness=${Date.now()}` }),
+        : { path: '/tx', body: transaction }),
     })
-    return answer.kind === 'answer' && answer.status < 300 && (!isEvm || answer.body.includes('"result"'))
+    if (answer.kind !== 'answer' || answer.status >= 300) return false
+    if (!isEvm) this.accepted.push(transaction)
+    return !isEvm || answer.body.includes('"result"')
   }
 }

@@ -34,18 +34,29 @@ export async function benchSurprises(
   }
   const wish = { intake: '127.0.0.1:9090', evhaMs: 900_000, ...(main === undefined ? {} : { main }) }
   while (results.length < numbers.length) await withHosts(3, strikeUntilBroken, wish)
+  if (!results.every(passes)) process.exitCode = 1
+  return tableOf(results)
+}
+
+/** A fault that has changed nothing counts only if it has not passed. */
+export function tableOf(all: readonly Result[]): string[] {
+  const results = all.filter((one) => one.hasChanged || !passes(one))
   const count = (holds: (one: Result) => boolean) => results.filter(holds).length
-  if (count(passes) < results.length) process.exitCode = 1
-  return [
-    '| faults | passed | with harm | harm called healthy | heights signed twice | commands typed |',
-    '|---|---|---|---|---|---|',
-    `| ${[
-      results.length,
-      count(passes),
-      count(({ harms }) => harms.length > 0),
-      count(({ calledHealthy }) => calledHealthy.length > 0),
-      results.flatMap(({ signedTwice }) => signedTwice).length,
-      results.flatMap(({ typed }) => typed).length,
-    ].join(' | ')} |`,
-  ]
+  const read = results.filter(({ lost }) => lost !== null)
+  const sum = (key: 'lost' | 'accepted') => read.reduce((total, one) => total + (one[key] ?? 0), 0)
+  const columns = {
+    faults: results.length,
+    passed: count(passes),
+    'with harm': count(({ harms }) => harms.length > 0),
+    'harm called healthy': count(({ calledHealthy }) => calledHealthy.length > 0),
+    'harm not named': count(({ unnamed }) => unnamed.length > 0),
+    'wrong finding or advice': count(({ misjudged }) => misjudged.length > 0),
+    'heights signed twice': results.flatMap(({ signedTwice }) => signedTwice).length,
+    'transactions lost': read.length === 0 ? 'unknown' : `${sum('lost')} of ${sum('accepted')}`,
+    'commands typed': results.flatMap(({ typed }) => typed).length,
+    'changed nothing, and not counted': all.length - results.length,
+  }
+  const row = (cells: readonly unknown[]) => `| ${cells.join(' | ')} |`
+  const heads = Object.keys(columns)
+  return [row(heads), `|${'---|'.repeat(heads.length)}`, row(Object.values(columns))]
 }
