@@ -1,6 +1,6 @@
 import { type FoundCluster, findCluster } from '../../cluster/found.ts'
+import { refuseOldPrograms } from '../../cluster/member/old-programs.ts'
 import { isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
-import { refuseOldPrograms } from '../../cluster/old-programs.ts'
 import { membersInRaftState } from '../../cluster/raft-state.ts'
 import { eventsIn } from '../../host/systemd/log.ts'
 import { refuseBlocked } from '../../step-kit/finding.ts'

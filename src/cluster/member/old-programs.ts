@@ -1,13 +1,13 @@
 // A new run counts on the guard and the launcher of this evha. A way back, a repair and a resumed run ask for neither.
 
-import { blocked } from '../base/errors.ts'
-import { effectiveConfig } from '../evnode/config/effective.ts'
-import { hasOldGuard } from '../host/guard/member-guard.ts'
-import { newerOn } from '../host/noted-release.ts'
-import { readNodeFiles } from '../host/systemd/started-node.ts'
-import { onEach, orNull } from '../step-kit/run-command.ts'
-import type { CommonContext, Host, NodesContext } from '../step-kit/step.ts'
-import { runsOldLauncher } from './single/container.ts'
+import { blocked } from '../../base/errors.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { hasOldGuard } from '../../host/guard/member-guard.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { onEach, orNull } from '../../step-kit/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../../step-kit/step.ts'
+import { runsOldLauncher } from '../single/container.ts'
+import { newerOn } from './noted-release.ts'
 
 /** Throws EvhaError 'blocked'. It leaves out the members that `check --fix` cannot update: those need a repair. */
 export async function refuseOldPrograms(context: NodesContext): Promise<void> {

@@ -1,8 +1,8 @@
 // For work without a run. A run reads and writes the same note with its lease.
-import { changes, reads, script } from '../base/command.ts'
-import { evhaRelease, newerRelease, releaseFile } from '../base/release.ts'
-import { onEach, orNull, runOk } from '../step-kit/run-command.ts'
-import type { Host, NodesContext } from '../step-kit/step.ts'
+import { changes, reads, script } from '../../base/command.ts'
+import { evhaRelease, newerRelease, releaseFile } from '../../base/release.ts'
+import { onEach, orNull, runOk } from '../../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../../step-kit/step.ts'
 
 /** The newer evha that has changed one of the nodes that answer; null without one. */
 export async function newerOn(context: NodesContext): Promise<string | null> {
