@@ -8,6 +8,7 @@ import { stripVTControlCharacters } from 'node:util'
 
 const shownEnd = 2_000
 const slowestShown = 20
+const stageShownMs = 10_000
 
 const dir = mkdtempSync(join(tmpdir(), 'evha-test-'))
 const vitest = join(import.meta.dirname, '..', 'node_modules', 'vitest', 'vitest.mjs')
@@ -93,6 +94,13 @@ if (process.env.EVHA_WRITE_DURATIONS === '1') {
 say('\nThe slowest files:')
 for (const [name, seconds] of durations.toSorted(([, one], [, other]) => other - one).slice(0, slowestShown))
   say(`${String(seconds).padStart(6)} s  ${name}`)
+
+const stages = tests.filter(
+  ({ file, duration }) => file.startsWith('test/journeys/') && duration >= stageShownMs,
+)
+if (stages.length > 0) say('\nThe long stages of the journeys:')
+for (const { fullName, duration } of stages)
+  say(`${String(Math.round(duration / 1_000)).padStart(6)} s  ${fullName}`)
 
 const skipped = tests.filter(isSkipped)
 for (const one of skipped) say(`skipped: ${nameOf(one)}`)
