@@ -7,6 +7,8 @@ import type { Case } from '../conformance/case.ts'
 import { groups } from '../conformance/cases/all.ts'
 import { clusterCases } from '../conformance/cases/cluster.ts'
 import { daMemberCases } from '../conformance/cases/da-members.ts'
+import { guardCases } from '../conformance/cases/guard.ts'
+import { harmCases } from '../conformance/cases/harms.ts'
 import { replaceCases } from '../conformance/cases/replace.ts'
 import { outcomeOf } from '../conformance/ground.ts'
 import { knownDifferences } from '../conformance/known-differences.ts'
@@ -18,12 +20,12 @@ import { countsOf, type Row, tableOf } from '../conformance/table.ts'
 const records = readRecords()
 const usual = recordFor(records, releaseIn(process.env).name)
 
-/** Each of their cases starts a cluster to show what the other journeys ask of the stand-in all the time. */
-const leftOutOfCi = [...clusterCases, ...replaceCases, ...daMemberCases]
+/** CI leaves out the slow cases that only a change of the stand-in can break. Each of these starts a cluster. */
+const isCi = process.env['EVHA_TEST_TIER'] === 'all'
+const leftOutOfCi = [...clusterCases, ...replaceCases, ...daMemberCases, ...harmCases, ...guardCases]
 /** Another release gets only the cases in which it differs from the usual one. */
 const isWanted = (one: Case, record: Recorded) =>
-  (process.env['EVHA_TEST_TIER'] !== 'all' || !leftOutOfCi.includes(one)) &&
-  (record === usual || isChanged(one.name, record, usual))
+  (!isCi || !leftOutOfCi.includes(one)) && (record === usual || isChanged(one.name, record, usual))
 
 beforeAll(built)
 
@@ -53,9 +55,10 @@ for (const record of records) {
 }
 
 describe('the stand-in alone', async () => {
-  await import('../lab/standin/execution.cases.ts')
   await import('../lab/standin/advice.cases.ts')
   await import('../lab/standin/harms-lead.cases.ts')
   await import('../lab/standin/harms-config.cases.ts')
+  if (isCi) return
+  await import('../lab/standin/execution.cases.ts')
   await import('../lab/standin/timing.cases.ts')
 })
