@@ -147,6 +147,9 @@ journey('old cluster', { setUps }, (stage, setUp) => {
     expect((await runOnHost(hosts, victim, `find ${data} -user root`)).stdout).toBe('')
   })
 
+  // CI has a watcher's repairs in test/sim/days/watch.test.ts, a new store in plans-and-stores, and no time for three reboots.
+  if (commit === lastRelease) return
+
   stage('a watcher repairs a store that a power cut has broken', async (hosts) => {
     const watcher = startWatcher(hosts, 9464, repairing(hosts))
     onTestFinished(async () => void (await watcher.end()))
@@ -172,8 +175,6 @@ journey('old cluster', { setUps }, (stage, setUp) => {
     await makesBlocks(hosts)
   })
 
-  // CI has no time for three reboots.
-  if (commit === lastRelease) return
   stage('the members get a new passphrase and a reboot, one after the other', async (hosts) => {
     await runOnHost(hosts, 'node-2', updateLibc)
     expect(await curesOf(hosts)).toContainEqual(expect.stringContaining('--reboot'))
