@@ -219,14 +219,16 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
     expect(await invocationOn(lab, 'node-1')).toBe(sequencer)
   })
 
-  stage('Ctrl-C in the window turns back at once', async (lab) => {
-    const run = guided(lab, 'resume', ...toFinishGate)
-    await run.shows('is down from here')
-    run.type(ctrlC)
-    await exits(run, 5)
-    expect(run.screen()).toContain('turning back now')
-    await hasReturned(lab)
-  })
+  // CI has it in there-and-back, and a signal from this terminal in the stages around.
+  if (setUp === 'git-url')
+    stage('Ctrl-C in the window turns back at once', async (lab) => {
+      const run = guided(lab, 'resume', ...toFinishGate)
+      await run.shows('is down from here')
+      run.type(ctrlC)
+      await exits(run, 5)
+      expect(run.screen()).toContain('turning back now')
+      await hasReturned(lab)
+    })
 
   stage(
     'the terminal closes in the window, while another one watches: the run turns back before its gate',
