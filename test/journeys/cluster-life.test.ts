@@ -160,20 +160,22 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     await makesBlocks(three)
   })
 
-  stage(
-    "check names a firewall at the leader's Raft and P2P ports, which only the next election would show",
-    async (hosts) => {
-      const [leader, rule] = [
-        await leaderOf(hosts),
-        'INPUT -p tcp -m multiport --dports 5001,7676 --syn -j DROP',
-      ]
-      await runOnHost(hosts, leader, `iptables -I ${rule}`)
-      const { blockers, findings } = await check(threeOf(hosts))
-      expect(blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
-      expect(findings.find(({ id }) => id === 'link-closed')?.cure).toContain('open TCP 7676')
-      await runOnHost(hosts, leader, `iptables -D ${rule}`)
-    },
-  )
+  // CI closes these ports in there-and-back, and has both findings in test/check.
+  if (setUp !== 'new-chain')
+    stage(
+      "check names a firewall at the leader's Raft and P2P ports, which only the next election would show",
+      async (hosts) => {
+        const [leader, rule] = [
+          await leaderOf(hosts),
+          'INPUT -p tcp -m multiport --dports 5001,7676 --syn -j DROP',
+        ]
+        await runOnHost(hosts, leader, `iptables -I ${rule}`)
+        const { blockers, findings } = await check(threeOf(hosts))
+        expect(blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
+        expect(findings.find(({ id }) => id === 'link-closed')?.cure).toContain('open TCP 7676')
+        await runOnHost(hosts, leader, `iptables -D ${rule}`)
+      },
+    )
 
   stage('three become five, although evha is killed after the decision', async (hosts) => {
     const reaches = async (from: string, to: string) =>
