@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../free-ports.ts'
 
@@ -14,7 +14,7 @@ interface Alert {
   readonly annotations: Readonly<Record<string, string>>
 }
 
-/** Debian's Prometheus on loopback, with the shipped rules as they are. */
+/** Debian's Prometheus on loopback, with the shipped rules. Its own wait of 30 s before an alert proves nothing of evha. */
 export async function startPrometheus(dir: string, watcherPort: number) {
   const [config, at] = [join(dir, 'prometheus.yml'), `127.0.0.1:${await freePort()}`]
   const job = {
@@ -22,7 +22,9 @@ export async function startPrometheus(dir: string, watcherPort: number) {
     scrape_interval: '2s',
     static_configs: [{ targets: [`127.0.0.1:${watcherPort}`] }],
   }
-  writeFileSync(config, JSON.stringify({ rule_files: [rulesFile], scrape_configs: [job] }))
+  const rules = join(dir, 'rules.yml')
+  writeFileSync(rules, readFileSync(rulesFile, 'utf8').replaceAll('for: 30s', 'for: 10s'))
+  writeFileSync(config, JSON.stringify({ rule_files: [rules], scrape_configs: [job] }))
   const flags = [
     `--config.file=${config}`,
     `--storage.tsdb.path=${join(dir, 'tsdb')}`,
