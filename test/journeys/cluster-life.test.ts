@@ -160,7 +160,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     await makesBlocks(three)
   })
 
-  // CI closes these ports in there-and-back, and has both findings in test/check.
+  // CI closes Raft's port in there-and-back, and has both findings in test/check.
   if (setUp !== 'new-chain')
     stage(
       "check names a firewall at the leader's Raft and P2P ports, which only the next election would show",

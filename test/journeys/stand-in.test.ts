@@ -20,7 +20,7 @@ import { countsOf, type Row, tableOf } from '../conformance/table.ts'
 const records = readRecords()
 const usual = recordFor(records, releaseIn(process.env).name)
 
-/** CI leaves out the slow cases that only a change of the stand-in can break. Each of these starts a cluster. */
+/** CI leaves out the slow cases that only a change of the stand-in can break. Each of these runs Raft. */
 const isCi = process.env['EVHA_TEST_TIER'] === 'all'
 const leftOutOfCi = [...clusterCases, ...replaceCases, ...daMemberCases, ...harmCases, ...guardCases]
 /** Another release gets only the cases in which it differs from the usual one. */
