@@ -30,13 +30,18 @@ export function known<T>(measured: Measured<T>): T {
 export const ifKnown = <T>(measured: Measured<T>): T | undefined =>
   'value' in measured ? measured.value : undefined
 
-/** A failure of a host becomes a value. An interruption by the operator is passed on. */
-export async function measure<T>(what: string, work: () => Promise<T>): Promise<Measured<T>> {
+/**
+ * A failure of a host becomes a value. An interruption by the operator is passed on. `cure` is for a host that has
+ * answered: silence says nothing about its files.
+ */
+export async function measure<T>(what: string, work: () => Promise<T>, cure?: string): Promise<Measured<T>> {
   try {
     return { value: await work() }
   } catch (thrown) {
     if (thrown instanceof NotChecked) return thrown.missing
     rethrowIfStopped(thrown)
-    return { unknown: `${what}: ${thrown.message}` }
+    const unknown = `${what}: ${thrown.message}`
+    const isSilent = thrown.kind === 'timeout' || thrown.kind === 'unreachable'
+    return cure === undefined || isSilent ? { unknown } : { unknown, cure }
   }
 }

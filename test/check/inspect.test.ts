@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import { shellFile } from '../../src/base/shell-files.ts'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'
+import { inspectSettings } from '../../src/check/inspect/settings.ts'
 import { inspectStanding, staysUp, summaryOf, summaryOfText } from '../../src/check/inspect/standing.ts'
 import { NotChecked } from '../../src/check/measured.ts'
 import { judge } from '../../src/check/verdict.ts'
@@ -12,7 +13,7 @@ import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
 import { type LogEvent, readLog } from '../../src/evnode/log/logs.ts'
 import type { CommonContext, Host, NodesContext } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
-import { recording } from '../remote/recording.ts'
+import { type Answer, recording } from '../remote/recording.ts'
 import { is, on, snapshotWith } from './snapshot.ts'
 
 /** Three members at these heights. `hashOf` is null for a block that node-3 does not serve. */
@@ -214,4 +215,17 @@ test.each([
   const { cause } = judge(snapshotWith(is(2, 'restarted'), on(2, { log: { value: log } })))
   expect(cause?.evidence).toMatch(evidence)
   expect(cause?.cure).toMatch(cure)
+})
+
+test('a member that is too busy to show its settings is not sent to a repair', async () => {
+  const causeAfter = async (answer: Answer) => {
+    const host = { spec: { ...nodeIn('/x'), name: 'node-1' }, remote: recording('node-1', () => answer) }
+    const settings = await inspectSettings({ run: '' } as CommonContext, host)
+    return judge(snapshotWith(on(1, { settings }))).cause
+  }
+  const message = 'no SSH session was free in time'
+  const busy = await causeAfter({ kind: 'unknown', why: 'timeout', message, durationMs: 0 })
+  expect(busy).toMatchObject({ id: 'not-checked', cure: expect.stringContaining('uptime') })
+  expect(busy?.cure).not.toContain('repair')
+  expect((await causeAfter({ exitCode: 1 }))?.cure).toContain('If a file is lost: evha repair')
 })

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { sessions } from '../../src/remote/ssh/sessions.ts'
 
 test('places are given up to the limit, then in the order of the requests', async () => {
@@ -42,4 +42,20 @@ test('a wait ends with its time or its signal, and leaves the queue', async () =
   expect(slots.waiting).toBe(0)
   held?.()
   expect(slots.taken).toBe(0)
+})
+
+test('a wait outlasts its time while the queue moves, and ends when it stands', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const slots = sessions(1)
+  let held = await slots.take(1_000)
+  const queue = [1, 2, 3, 4].map(() => slots.take(1_000))
+  for (const next of queue.slice(0, 3)) {
+    vi.advanceTimersByTime(900)
+    held?.()
+    held = await next
+    expect(held).toBeTypeOf('function')
+  }
+  vi.advanceTimersByTime(1_000)
+  expect(await queue[3]).toBeUndefined()
 })

@@ -35,14 +35,10 @@ import { changedNamespaces } from './changed-namespaces.ts'
 import { hasFullNode } from './full-node.ts'
 
 /** A member's settings, and the state of its host. Reads only. */
-export async function inspectSettings(context: CommonContext, host: Host): Promise<Measured<MemberSettings>> {
-  const settings = await measure('its settings cannot be read', () => surveyMember(context, host))
-  if ('value' in settings) return settings
+export function inspectSettings(context: CommonContext, host: Host): Promise<Measured<MemberSettings>> {
   const { name, unit } = host.spec
-  return {
-    ...settings,
-    cure: `on ${name}: systemctl cat ${unit}; uptime. If a file is lost: evha repair RUNBOOK ${name}`,
-  }
+  const cure = `on ${name}: systemctl cat ${unit}. If a file is lost: evha repair RUNBOOK ${name}`
+  return measure('its settings cannot be read', () => surveyMember(context, host), cure)
 }
 
 /** Throws EvhaError when the host or its files cannot be read. */

@@ -3,7 +3,7 @@ export type ReleaseSession = () => void
 
 /** Hands out at most `max` places at a time, in the order of the requests. */
 export interface Sessions {
-  /** undefined when the wait ended first, through `signal` or after `waitMsMax` ms. */
+  /** undefined when the wait ended first, through `signal` or after `waitMsMax` ms in which no place came free. */
   take(waitMsMax: number, signal?: AbortSignal): Promise<ReleaseSession | undefined>
   readonly taken: number
   /** How many requests wait for a place. */
@@ -12,7 +12,7 @@ export interface Sessions {
 }
 
 export function sessions(max: number): Sessions {
-  const waiting: (() => void)[] = []
+  const waiting: { readonly enter: () => void; readonly timer: NodeJS.Timeout }[] = []
   let taken = 0
 
   const place = (): ReleaseSession => {
@@ -21,7 +21,9 @@ export function sessions(max: number): Sessions {
       if (given) return
       given = true
       taken -= 1
-      waiting.shift()?.()
+      waiting[0]?.enter()
+      // A queue that moves belongs to a slow host, not to a hung one.
+      for (const { timer } of waiting) timer.refresh()
     }
   }
 
@@ -43,7 +45,7 @@ export function sessions(max: number): Sessions {
         const settle = (found: boolean): void => {
           clearTimeout(timer)
           signal?.removeEventListener('abort', leave)
-          const index = waiting.indexOf(enter)
+          const index = waiting.findIndex((one) => one.enter === enter)
           if (index >= 0) waiting.splice(index, 1)
           if (found) taken += 1
           resolve(found ? place() : undefined)
@@ -52,7 +54,7 @@ export function sessions(max: number): Sessions {
         const leave = (): void => settle(false)
         const timer = setTimeout(leave, waitMsMax)
         signal?.addEventListener('abort', leave, { once: true })
-        waiting.push(enter)
+        waiting.push({ enter, timer })
       })
     },
   }
