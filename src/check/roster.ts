@@ -54,7 +54,9 @@ export function rosterOf({ nodes, pace }: Standing): Roster {
   const answering = nodes.filter(answersAsMember)
   const before = highestHead(answering.map(({ status }) => known(status)))
   const head = highestHead(answering.map((node) => ({ height: heightOf(node) })))
-  const seats = nodes.map((node) => seatOf(node, head, head > before))
+  const seats = nodes
+    .map((node) => seatOf(node, head, head > before))
+    .map((seat, _, all) => (head > before && leadsUnheard(seat, all, before) ? unheard(seat) : seat))
   const members = seats.filter((_, k) => answering.includes(nodes[k] as NodeStanding))
   const leader = leaderAmong(members, before)
   // A leader without a quorum exits, so a leader shows that members vote whose hosts evha cannot reach.
@@ -91,6 +93,22 @@ function seatOf(node: NodeStanding, head: number, hasRisen: boolean): Seat {
     if (!(thrown instanceof NotChecked)) throw thrown
     return { ...seat, is: 'unknown', missing: thrown.missing }
   }
+}
+
+/** Its RPC gives no answer, but its log has the newest block. A frozen leader times out with `top` as its last block. */
+function leadsUnheard({ is, log, status }: Seat, all: readonly Seat[], top: number): boolean {
+  const produced = log?.produced ?? 0
+  const isNewest = all.every((other) => (other.log?.produced ?? 0) <= produced)
+  return is === 'silent' && top > 0 && isNewest && produced >= (status?.reason === 'closed' ? top : top + 1)
+}
+
+function unheard(seat: Seat): Seat {
+  const { name, rpc, unit } = seat.spec
+  const missing = {
+    unknown: `it leads and has just made block ${seat.log?.produced}, but its RPC on port ${rpc.port} does not answer`,
+    cure: `on ${name}: look for a firewall rule that blocks that port: iptables -S. If there is none, read its log: journalctl -u ${unit} -n 50`,
+  }
+  return { ...seat, is: 'unknown', missing }
 }
 
 /** A follower applies a block some moments after its leader. */

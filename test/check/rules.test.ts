@@ -419,3 +419,26 @@ test('a member that ends at each start has its error named, with the cure', () =
   expect(cause?.what).toContain('raft.raft_addr is a wildcard')
   expect(cause?.cure).toContain("set raft.raft_addr to the host's own address")
 })
+
+test('a leader that makes blocks behind a cut RPC port is not called down, and not sent to a repair', () => {
+  const heads = on('*', { 'status.height': 53, 'later.height': 54 })
+  const cut = (reason: string, produced: number, ...more: Changes[]) =>
+    snapshotWith(
+      heads,
+      is(3, 'waiting'),
+      on(3, { 'status.reason': reason, 'log.produced': produced }),
+      ...more,
+    )
+  for (const snapshot of [cut('closed', 53), cut('timeout', 54)]) {
+    const { cause, findings } = judge(snapshot)
+    expect(cause).toMatchObject({
+      id: 'not-checked',
+      host: 'node-3',
+      what: expect.stringContaining('it leads'),
+    })
+    expect(findings.filter(({ cure }) => cure.includes('evha repair'))).toEqual([])
+    expect(producingIn(snapshot).says).not.toContain('not voting')
+  }
+  const [frozen, replaced] = [cut('timeout', 53), cut('closed', 53, on(1, { 'log.produced': 54 }))]
+  for (const snapshot of [frozen, replaced]) expect(judge(snapshot).cause?.id).toBe('member-silent')
+})
