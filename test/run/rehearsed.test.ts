@@ -134,3 +134,10 @@ test('median and 95th percentile come from the measured values', () => {
     samples: 100,
   })
 })
+
+test('a rehearsal that has lost transactions permits no migration, also if an older evha let it pass', () => {
+  const { digest } = kept({ users: { sent: 506, refused: 0, lost: 2 } })
+  expect(() => rehearsedFor(runbook, asked(digest))).toThrow('failed: it lost 2 of its transactions')
+  const { id } = kept({ users: { sent: 506, refused: 1, lost: 0 } })
+  expect(rehearsedFor(runbook, asked(digest))).toMatchObject({ record: id })
+})

@@ -151,6 +151,13 @@ const nothingSeen = (users: Sent = { sent: 0, refused: 0, lost: 0 }): RehearsalM
   users,
 })
 
+/** The parts in which users send, by the end of their run. */
+const usedParts = {
+  returned: 'the cutover that returns to the old sequencer',
+  migrated: 'the migration',
+  rolledBack: 'the failover or the rollback',
+} as const
+
 async function once(
   { path: runbookPath, leftOut = [], users }: Staged,
   options: DriveOptions,
@@ -163,14 +170,15 @@ async function once(
   seen.runbook = runbookPath
   seen.leftOut = leftOut
   const accepted = new Set<string>()
-  const runs = (outcome: RunEnd['outcome'], sentence: string, drive: () => Promise<RunEnd>) => {
+  const runs = (outcome: keyof typeof usedParts, sentence: string, drive: () => Promise<RunEnd>) => {
     const work = async () => {
       const end = await drive()
       seen.run = end.run
       read(seen, options.stateDir)
       mustEnd(end, outcome, sentence)
     }
-    return users === undefined ? work() : underUsers(users, accepted, seen.users, options.stopNow, work)
+    if (users === undefined) return work()
+    return underUsers(users, { accepted, count: seen.users, part: usedParts[outcome] }, options.stopNow, work)
   }
   const confirmed = (...gates: (Gate | (typeof risks)[number])[]): DriveOptions => ({
     ...options,

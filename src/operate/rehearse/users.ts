@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { HttpRequest, Open } from '../../evnode/rpc/exchange.ts'
 import { exchange } from '../../evnode/rpc/exchange.ts'
 import { testApplication } from '../../evnode/unit/rehearsed.ts'
+import { stuck } from '../../step-kit/run-command.ts'
 import { waitMaxMs } from '../../traffic/proxy-config.ts'
 
 /** What became of the transactions that a rehearsal has sent. */
@@ -39,11 +40,13 @@ export function testUsers(open: Open): Users {
   }
 }
 
-/** Sends transactions during `work`, and then reads back all of `accepted`: `work` may have taken an earlier one back. */
+/**
+ * Sends transactions during `work`, and then reads back all of `accepted`: `work` may have taken an earlier one back.
+ * Throws when one is lost, and names `part`.
+ */
 export async function underUsers<T>(
   users: Users,
-  accepted: Set<string>,
-  count: Sent,
+  { accepted, count, part }: { readonly accepted: Set<string>; readonly count: Sent; readonly part: string },
   signal: AbortSignal,
   work: () => Promise<T>,
 ): Promise<T> {
@@ -70,12 +73,12 @@ export async function underUsers<T>(
       while (!(await users.has(key, limits))) {
         if (Date.now() > endMs) {
           count.lost += 1
-          accepted.delete(key)
           break
         }
         await sleep(everyMs, undefined, limits)
       }
-    return result
+    if (count.lost === 0) return result
+    throw stuck(`${count.lost} of ${accepted.size} accepted transactions were lost in ${part}`)
   } finally {
     failed.abort()
   }

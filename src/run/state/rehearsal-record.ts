@@ -101,11 +101,14 @@ export function findRecord(stateDir: string, wanted: string): RehearsalRecord {
   const fitting = listRecords(stateDir).filter(
     ({ digest }) => wanted.length >= 12 && digest.startsWith(wanted),
   )
-  const good = fitting.find(({ ok }) => ok)
+  // Releases up to 0.7.0 let a rehearsal pass that had lost transactions.
+  const good = fitting.find(({ ok, users }) => ok && !users?.lost)
   if (good !== undefined) return good
   const [bad] = fitting
-  if (bad !== undefined)
-    throw blocked(`the rehearsal ${bad.id} failed: ${bad.failure ?? 'it was not finished'}`, again)
+  if (bad !== undefined) {
+    const why = bad.users?.lost ? `it lost ${bad.users.lost} of its transactions` : 'it was not finished'
+    throw blocked(`the rehearsal ${bad.id} failed: ${bad.failure ?? why}`, again)
+  }
   throw blocked(`there is no rehearsal ${wanted} in ${directory(stateDir)}`, again)
 }
 

@@ -51,8 +51,8 @@ export function rehearsalText(
         ] satisfies Row[])),
   ]
   const verdict =
-    users !== undefined && users.lost + users.refused > 0
-      ? palette.warn('the rehearsal passed, but some transactions were refused or lost')
+    users !== undefined && users.refused > 0
+      ? palette.warn('the rehearsal passed, but some transactions were refused')
       : palette.good('the rehearsal was successful')
   return `${[verdict, ...twoColumns(rows, width, '  ', palette.dim)].join('\n')}\n`
 }
