@@ -16,6 +16,7 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { withTimeBudget } from '../../remote/time-budget.ts'
 import type { CheckReport } from '../../run/api.ts'
 import { unusableHooks } from '../../run/hooks/hooks.ts'
+import { unfinishedBeside, waysOn } from '../../run/state/other-runs.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
 import { withRunbook } from '../../run/with-runbook.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
@@ -82,7 +83,10 @@ export async function preflight(context: StepContext, stateDir?: string): Promis
     preflightOn({ whole: context, limited }, reached, logins, last),
   )
   if (stateDir !== undefined && next !== undefined) keepLastCheck(stateDir, chain, next)
-  const pasteable = (one: Finding) => ({ ...one, cure: withRunbook(one.cure, path, stateDir) })
+  const pasteable = (one: Finding) => ({
+    ...one,
+    cure: cureOfOwnRun(one, chain, stateDir) ?? withRunbook(one.cure, path, stateDir),
+  })
   const { findings, cause } = seen.report
   const { route } = context.runbook.traffic
   const report = {
@@ -95,6 +99,13 @@ export async function preflight(context: StepContext, stateDir?: string): Promis
     ...(cause === undefined ? {} : { cause: pasteable(cause) }),
   }
   return { ...seen, report }
+}
+
+/** The hosts do not know whether the run that has claimed them is on this workstation. null unless it is. */
+function cureOfOwnRun({ id, what }: Finding, chain: string, stateDir: string | undefined): string | null {
+  if (id !== 'other-run' || stateDir === undefined) return null
+  const own = unfinishedBeside(stateDir, { chain, run: '' }).find(({ files }) => what.includes(files.run))
+  return own === undefined ? null : waysOn(own, stateDir)
 }
 
 /** A host that is switched off takes ten seconds to fail. The others are inspected from this time on. */

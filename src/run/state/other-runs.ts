@@ -58,12 +58,15 @@ export function unfinished(files: RunFiles): Unfinished | null {
   }
 }
 
+export const waysOn = ({ files: { run }, end }: Unfinished, stateDir: string): string =>
+  `\`${commandOn('resume', run, stateDir)}\` continues it, \`${commandOn(end, run, stateDir)}\` ends it`
+
 function refuse(other: Unfinished | undefined, stateDir: string): void {
   if (other === undefined) return
   const { run } = other.files
   throw usage(
     `the run ${run} of this chain is not finished: ${other.says}`,
-    `\`${commandOn('resume', run, stateDir)}\` continues it, \`${commandOn(other.end, run, stateDir)}\` ends it. If its hosts are gone: \`${commandOn('put-away', run, stateDir)}\``,
+    `${waysOn(other, stateDir)}. If its hosts are gone: \`${commandOn('put-away', run, stateDir)}\``,
   )
 }
 

@@ -31,8 +31,11 @@ day('nothing continues without its approval, and a command at the wrong time is 
 })
 
 day('a second workstation is refused by the claim on the sequencer', async (today) => {
-  await today.expectExit(4, 'migrate RUNBOOK')
+  const { run } = await today.run(4, 'migrate RUNBOOK')
+  const advice = async () => (await today.check(3)).blockers.find(({ id }) => id === 'other-run')?.cure
+  expect(await advice()).toMatch(new RegExp(`^\`evha resume ${run}.*evha abort ${run}`))
   today.movesOn()
+  expect(await advice()).toMatch(/^`evha adopt /)
   expect((await today.expectExit(7, 'migrate RUNBOOK')).said).toContain('claimed by the run sim-chain-')
 })
 
