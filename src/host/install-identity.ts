@@ -23,7 +23,7 @@ export async function installBinary(
   if (found !== undefined && found !== replaces)
     throw stuck(
       `${peer.spec.name}: ${binary} differs from the binary on the source`,
-      `install the binary of ${from.spec.name} there, then \`evha resume\``,
+      `on ${peer.spec.name}: mv ${binary} ${binary}.before; then \`evha resume\` installs the binary of ${from.spec.name}`,
     )
   const relayed = await context.ops.relay(
     {

@@ -18,17 +18,19 @@ export interface BareHost extends SeenHost {
 
 export const p2pPortOf = ({ p2pPort = defaultP2pPort }: NodeSpec) => p2pPort
 
-/** Every obstacle to a new node on this host. Reads only. */
+/** Every obstacle to a new node on this host. Reads only. `binarySha256` is that of the binary which evha would install. */
 export async function bareHostFindings(
   context: CommonContext,
   host: Host,
   user: string,
+  binarySha256 = '',
 ): Promise<readonly Finding[]> {
   const seen = await inspectBare(context, host, user)
   const idle = new Set(isUp(seen.unit) ? [] : [host.spec.name])
   return [
     ...groundFindings(host.spec, seen.survey),
     ...takenFindings(seen),
+    ...otherBinary(seen, binarySha256),
     ...resourceFindingsOf(seen, host.spec.user ?? user),
   ].map((one) => chooseCure(one, idle))
 }
@@ -87,6 +89,19 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
       ),
     )
   return found
+}
+
+/** evha overwrites no binary, because another node of the host may use it. */
+function otherBinary({ host: { spec }, survey, unit }: BareHost, wanted: string): RawFinding[] {
+  if (isUp(unit) || wanted === '' || ['', wanted].includes(survey.binarySha256)) return []
+  return [
+    blocks('binary-differs', spec.name, {
+      what: `${spec.binary} is another build than the members run`,
+      why: 'members of a cluster must run the same binary',
+      cure: `on ${spec.name}: mv ${spec.binary} ${spec.binary}.before; evha then installs the members' binary`,
+      evidence: `sha256 ${survey.binarySha256.slice(0, 12)}… there, and ${wanted.slice(0, 12)}… on the members`,
+    }),
+  ]
 }
 
 /** Room, rights, ports and clock. A node that runs there takes its ports itself; that node is a finding of its own. */

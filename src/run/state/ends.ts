@@ -56,11 +56,13 @@ function codeOfFailure(view: StateView, failure: Failure): RunEnd['exitCode'] {
 
 /** The next command to type; when nothing is left to do, the command that reports on the run. */
 export function nextCommand(
-  view: Pick<StateView, 'final' | 'outcome'>,
+  view: Pick<StateView, 'final' | 'outcome' | 'context'>,
   run: string,
   stateDir: string,
 ): string {
-  return commandOn(isOver(view) ? 'report' : 'resume', run, stateDir)
+  const { failure } = view.context
+  const needsAbort = failure?.retryable === false && failure.hint.startsWith('`evha abort`')
+  return commandOn(isOver(view) ? 'report' : needsAbort ? 'abort' : 'resume', run, stateDir)
 }
 
 /** The same after an abort has suspended the run. A step that an abort never takes needs `evha resume`. */

@@ -64,7 +64,11 @@ export function refuseSameName({ comes, leaves }: Change, moved: Readonly<Record
  * evha cannot reach a leaving member. While it runs it may lead and sign a block that the others never get, and they
  * would sign that height again.
  */
-export async function refuseLeaversUp(context: ReplaceContext, { stays, leaves }: Change): Promise<void> {
+export async function refuseLeaversUp(
+  context: ReplaceContext,
+  { stays, leaves }: Change,
+  then = '`evha resume`',
+): Promise<void> {
   const { source } = context
   const up: { name: string; host: string }[] = []
   for (const one of leaves) {
@@ -90,6 +94,6 @@ export async function refuseLeaversUp(context: ReplaceContext, { stays, leaves }
         : ''
   throw blocked(
     `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'is being removed but still runs: it' : 'are being removed but still run: they'} may sign a block that the other members never get${lead}`,
-    `if you did not mean that, this runbook is outdated: use the current one. Otherwise, ${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type the command again`,
+    `if you did not mean that, this runbook is outdated: use the current one. Otherwise, ${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type ${then}`,
   )
 }

@@ -9,8 +9,9 @@ import { refuseOldPrograms } from '../../cluster/member/old-programs.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { listKeys } from '../../evnode/config/raft-changes.ts'
-import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { nodeCommand, passphraseFileIn, type Unit } from '../../evnode/unit/unit.ts'
 import { binaryOn } from '../../host/binary.ts'
+import { isContained } from '../../host/container/contained.ts'
 import { dataBytesOf } from '../../host/data-bytes.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
@@ -46,7 +47,7 @@ export const check: Step<'check', ReplaceFacts> = {
     // Before the operator is told to stop a leaver, whose users only a known proxy can hold.
     refuseBlocked(unlisted, true)
     await refuseOldPrograms({ ...context, nodes: staying })
-    await refuseLeaversUp(context, change)
+    await refuseLeaversUp(context, change, 'the command again')
     const cluster = await findCluster({ ...context, nodes: staying })
     const having = [...staying, ...nodes.filter(({ spec }) => spec.name in moved)]
     const files = await onEach(having, (host) => readNodeFiles(context, host))
@@ -72,7 +73,9 @@ export const check: Step<'check', ReplaceFacts> = {
       ),
       linkFindings(context, ({ spec }) => p2pPortOf(spec)),
       newClientFindings(context, coming, found),
-      ...coming.filter(({ spec }) => !(spec.name in moved)).map((host) => inspectNew(context, host, found)),
+      ...coming
+        .filter(({ spec }) => !(spec.name in moved))
+        .map((host) => inspectNew(context, host, found, own.unit)),
     ])
     const otherDa = await onEach(staying, (host) => changedDa(context, host))
     const changing = change.stays.filter((name) => Object.keys(otherDa[name] ?? {}).length > 0)
@@ -101,11 +104,16 @@ async function membersNow(context: ReplaceContext): Promise<readonly string[]> {
 async function inspectNew(
   context: ReplaceContext,
   host: Host,
-  { passphraseFile, user }: Pick<ReplaceFacts['check'], 'passphraseFile' | 'user'>,
+  {
+    passphraseFile,
+    user,
+    binarySha256,
+  }: Pick<ReplaceFacts['check'], 'passphraseFile' | 'user' | 'binarySha256'>,
+  unit: Unit,
 ): Promise<readonly Finding[]> {
   const { spec } = host
   const path = passphraseFileOf(spec, passphraseFile)
-  const found = await bareHostFindings(context, host, user)
+  const found = await bareHostFindings(context, host, user, isContained(spec, unit) ? '' : binarySha256)
   if (path === '' || context.runbook.copy.passphrase === true || (await fileExists(context, host, path)))
     return found
   return [

@@ -1,3 +1,4 @@
+import { EvhaError } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
@@ -8,10 +9,10 @@ import { leadsInWords } from '../../cluster/who-leads.ts'
 import { daTripsToLead, daTripsToStart } from '../../evnode/da.ts'
 import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step-kit/approval-digest.ts'
-import { stuck } from '../../step-kit/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step-kit/step.ts'
 import { keepRoute, routeNote, routeRows } from '../../traffic/keep-route.ts'
 import { keepPortsLimited } from '../../traffic/member-ports.ts'
+import { refuseLeaversUp } from './change.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { leavers } from './leavers.ts'
 import { stageListsAgain } from './stage-members.ts'
@@ -28,6 +29,8 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
     'check once more that every member that stays is healthy and can start, and show who joins and who leaves',
   ],
   apply: async (context) => {
+    // A lost host may have come back since the run began.
+    await refuseLeaversUp(context, fact(context, 'check'))
     await keepPortsLimited(context)
     await keepRoute(context)
     const members = { mode: 'raft', on: hostsThat(context, 'stays') } as const
@@ -46,10 +49,13 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
     const { comes, leaves, stays, newDa = {}, moved = {} } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
     if (times >= timesMax)
-      throw stuck(
-        `the switch to the new members failed ${times} times; the members run as before`,
-        '`evha report` says why each time; fix that, then `evha abort` and begin again',
-      )
+      throw new EvhaError({
+        kind: 'failed',
+        message: `the switch to the new members failed ${times} times; the members run as before`,
+        changedAnything: 'yes',
+        retryable: false,
+        hint: '`evha abort` ends this run. `evha report` says why each switch failed; fix that, and begin again',
+      })
     const cluster = clusterOf(
       { nodes: hostsThat(context, 'stays'), quorum: context.quorum },
       fact(context, 'check'),

@@ -62,6 +62,7 @@ function whyNext({ end, asks, gate, gateBefore = null, isFresh }: EndFacts): str
     return `waiting for your approval at the gate. At a terminal type this command; a script adds --confirm ${gate ?? 'GATE'}=CHAIN_ID, and the same for each later gate:`
   if (end.outcome === 'returned') return 'the next attempt begins with:'
   if (end.outcome === 'suspended') return 'to finish its work on the hosts later, type:'
+  if (end.next?.startsWith('evha abort') === true) return 'this run cannot continue. To end it, type:'
   if (end.failure?.hint.endsWith('`evha rollback`') === true) return 'to keep the cluster instead, type:'
   if (isFresh === true)
     return 'if you change the runbook, repeat your first command. Otherwise continue with:'

@@ -4,7 +4,7 @@ import { expect } from 'vitest'
 import { recipe } from '../../documented.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
-import { after, atStart } from './parts.ts'
+import { after, atStart, fail } from './parts.ts'
 
 const home = '/var/lib/ev-node'
 const restart = `restart RUNBOOK ${confirm('restart')}`
@@ -199,6 +199,33 @@ day(
     const { said } = await today.type(replace, { arm: starts })
     expect(['node-1', 'node-2'].map((name) => today.invocationOn(name))).toEqual(before)
     expect(said).toContain('node-3 is being removed but still runs')
+    // The ending has the cause, and its advice works.
+    const { failure, next } = await today.run(3, `resume ${confirm('replace')}`)
+    expect(failure).toMatchObject({
+      message: expect.stringMatching(/^node-3 is being removed but still runs/),
+      hint: expect.stringMatching(/Then type `evha resume`$/),
+    })
+    expect(next).toMatch(/^evha resume/)
+    await retire(today, 'node-3')
+    expect((await today.run(0, `resume ${confirm('replace')}`)).outcome).toBe('replaced')
+  },
+)
+
+day(
+  'a new host with another binary is refused before any change; after three failed switches only an abort is advised',
+  { hosts: 5 },
+  async (today) => {
+    await three(today)
+    await retire(today, 'node-3')
+    await today.nextBlock()
+    today.names(1, 2, 4)
+    today.host('node-4').files.write('/usr/local/bin/testapp', 'an older node')
+    const { failure } = await today.run(3, replace)
+    expect(failure?.message).toContain('another build than the members run')
+    await today.runOnHost('node-4', /mv \S+ [^\s;]+/.exec(failure?.hint ?? '')?.[0] ?? expect.fail())
+    const { said } = await today.expectExit(1, replace, { arm: atStart(fail) })
+    expect(said).toMatch(/failed 3 times.*this run cannot continue. To end it, type: evha abort \S+/)
+    await today.expectExit(5, 'abort')
   },
 )
 
