@@ -7,7 +7,7 @@ import { stack, standInAs } from './compose-stack.ts'
 import { type Hosts, realEvm } from './hosts.ts'
 
 export const fullNode = 'evolve-fullnode-1'
-const jwtSecret = 'f747494bb0fb338a0d71f5f9fe5b5034c17cc988c229b59fd71e005ee692e9bf'
+const jwtSecret = '5e'.repeat(32)
 
 /** One image for all services. The stand-in's `evm` is Node.js under that name. */
 const image = () => `set -eu

@@ -6,12 +6,14 @@ import { stoppedFullNodes, stuckSenders } from '../../evm/client-progress.ts'
 import { findClientPlace } from '../../evm/client-service.ts'
 import { clientStartOn, startFindings } from '../../evm/client-start.ts'
 import { compareClients } from '../../evm/compare-clients.ts'
+import { clientOn } from '../../evm/execution.ts'
 import { meshFindings } from '../../evm/mesh/findings.ts'
 import { type MeshClient, surveyClients } from '../../evm/mesh/survey.ts'
 import { type ExecutionClient, replayMsPerBlock } from '../../evnode/execution.ts'
 import { blocks, type Finding } from '../../step-kit/finding.ts'
 import { onEach, orNull } from '../../step-kit/run-command.ts'
 import type { Host, StepContext } from '../../step-kit/step.ts'
+import { publicSecretFindings } from '../preflight/clients/public-secret.ts'
 import type { Roster } from '../roster.ts'
 import { cannotStartAgain } from '../rules/outcomes.ts'
 import type { MemberSettings } from '../snapshot.ts'
@@ -64,10 +66,13 @@ export async function clientFindings(
     (host) => clientStartOn(context, host, client),
   )
   const following = here.nodes.filter(({ spec }) => !wrong.some(({ host }) => host === spec.name))
-  const [mesh, stopped, ...damaged] = await Promise.all([
+  const [mesh, stopped, ...ofHosts] = await Promise.all([
     meshFindings(here, client),
     stoppedFullNodes(context, all),
     ...following.map((host) => damageFindings(context, host, client, roster)),
+    ...here.nodes.map((host) =>
+      publicSecretFindings(context, host, clientOn(host, clients[host.spec.name] ?? client)),
+    ),
   ])
   const atHead = all.filter(
     ({ name, silent }) => silent === '' && ![...wrong, ...stopped].some(({ host }) => host === name),
@@ -75,7 +80,7 @@ export async function clientFindings(
   return [
     ...compared,
     ...wrong,
-    ...damaged.flat(),
+    ...ofHosts.flat(),
     ...mesh,
     ...stopped,
     ...(await stuckSenders(context, atHead)),

@@ -17,6 +17,7 @@ import { placeFindings } from './client-place-findings.ts'
 import { fullNodeFindings } from './full-node-findings.ts'
 import { type ExecutionInspection, inspectExecution } from './inspect-execution.ts'
 import { missingClients } from './missing-clients.ts'
+import { publicSecretFindings } from './public-secret.ts'
 
 /** Inspects one host; returns null and adds a finding when that fails. */
 export type TryOn = <T>(host: Host, look: () => Promise<T>) => Promise<T | null>
@@ -51,6 +52,9 @@ export async function executionFindings(
     context.peers.map((peer) => tryOn(peer, () => fullNodeFindings(context, peer, p2pPort))),
   )
   const starts = await onEach(nodes, (host) => tryOn(host, () => clientStartOn(context, host, client)))
+  const secrets = await Promise.all(
+    nodes.map((host) => tryOn(host, () => publicSecretFindings(context, host, clientOn(host, client)))),
+  )
   const seen = inspections.filter((look) => look !== null).map((look) => copiedOver(context, look))
   const here = seen.find(({ host }) => host === source.spec.name)
   const rules = await tryOn(source, async () =>
@@ -74,6 +78,7 @@ export async function executionFindings(
     ...missing.findings,
     ...placeFindings(nodes, client),
     ...fullNodes.flatMap((found) => found ?? []),
+    ...secrets.flatMap((found) => found ?? []),
     ...unnamedDisks(seen),
     ...startFindings(starts, blocks),
     ...(await meshObstacles(
