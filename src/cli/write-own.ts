@@ -1,6 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { usage } from '../base/errors.ts'
+import { fileStart } from '../base/file-start.ts'
 
 /**
  * Writes a file for the operator alone, because it names hosts and paths. It replaces only an older file of the same
@@ -22,7 +23,7 @@ export function writeOwn(file: string, text: string, mark: string): string {
 function refuseToOverwrite(path: string, mark: string): void {
   let before: string
   try {
-    before = readFileSync(path, 'utf8')
+    before = fileStart(path, Buffer.byteLength(mark)).toString()
   } catch {
     return
   }

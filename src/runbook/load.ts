@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { usage } from '../base/errors.ts'
+import { fileStart } from '../base/file-start.ts'
 import { type AnyHookName, allHookNames } from '../base/names.ts'
 import { quorumOf } from '../base/quorum.ts'
 import { checkConsistency, countOfNodes } from './check-together.ts'
-import { defaults } from './defaults.ts'
+import { defaults, runbookLimits } from './defaults.ts'
 import { fileText } from './file-text.ts'
 import type { NodeSpec } from './node-spec.ts'
 import { problemsOf } from './problems.ts'
@@ -94,7 +94,8 @@ export interface Hooks {
 export function loadRunbook(path: string): LoadedRunbook {
   let bytes: Buffer
   try {
-    bytes = readFileSync(path)
+    // Enough for the parser to refuse a text that is too long, also in UTF-16.
+    bytes = fileStart(path, 2 * (runbookLimits.textBytesMax + 1))
   } catch (cause) {
     throw usage(
       `the runbook ${path} cannot be read: ${reasonOf(cause)}`,

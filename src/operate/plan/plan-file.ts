@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import * as z from 'zod'
 import { usage } from '../../base/errors.ts'
+import { fileStart } from '../../base/file-start.ts'
 import type { Plan } from './plan.ts'
 
 /** The first key of a saved plan, by which a file is recognised as one. */
@@ -38,7 +39,7 @@ const digestOf = (plan: unknown) => hash('sha256', JSON.stringify(plan))
 /** True for a file that claims to be a saved plan; `readPlan` finds its errors. */
 export function isPlanFile(path: string): boolean {
   try {
-    return new RegExp(`^\\s*\\{\\s*"${mark}"`).test(readFileSync(path, 'utf8').slice(0, 1_000))
+    return new RegExp(`^\\s*\\{\\s*"${mark}"`).test(fileStart(path, 1_000).toString())
   } catch {
     return false
   }
