@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { gzipSync } from 'node:zlib'
 import { beforeAll, expect, test } from 'vitest'
 import type { LogStory } from '../../src/evnode/log/story.ts'
 import { recipe } from '../documented.ts'
@@ -16,7 +17,7 @@ const built = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js')
 
 beforeAll(build, 60_000)
 
-const evha = (args: readonly string[], input = '') =>
+const evha = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [built, ...args], { input, encoding: 'utf8', timeout: 30_000 })
 
 test('explains a log in plain words, and says what to do', () => {
@@ -59,6 +60,13 @@ test.each([
   expect(told.status).toBe(2)
   expect(told.stderr).toContain(why)
   expect(told.stderr).toContain('changed: nothing')
+})
+
+test('a compressed log is a usage error that names its format, and the command that reads it', () => {
+  const { status, stderr } = evha(['explain-log', '-'], gzipSync(cleanStop))
+  expect(status).toBe(2)
+  expect(stderr).toContain('the input is compressed with gzip')
+  expect(stderr).toContain('zcat FILE | evha explain-log -')
 })
 
 /** Parts of an endless log, each different: the content that costs a reader memory. */

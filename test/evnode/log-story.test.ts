@@ -271,3 +271,9 @@ test('lines that two files share are no second block', () => {
   const lines = journalOf(blocksOf(1, 2, 3, 4))
   expect(storyOf([...lines.slice(0, 3), ...lines.slice(1)].join('\n')).producedTwice).toEqual([])
 })
+
+test("a line of Go's own logger is the node's, and no error", () => {
+  const line = '2026/12/26 03:00:00 Rollback failed: tx closed'
+  const story = storyOf(`${line}\n2026-12-26T03:00:00+0000 node-1 testapp[7]: ${line}`)
+  expect(story).toMatchObject({ lines: 2, foreign: 0, errors: [], unexplained: [] })
+})

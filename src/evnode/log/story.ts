@@ -104,7 +104,7 @@ export class LogReader {
       failure === undefined ? meaningOf(line) : { kind: 'fatal', error: `systemd: ${failure}` }
     if (meaning !== undefined) this.#happened(meaning, line.atMs)
     else if (isUsage(text)) this.#usage += 1
-    else if (line.level === undefined && Object.keys(line.fields).length === 0) this.#foreign += 1
+    else if (isForeign(line)) this.#foreign += 1
     this.#explain(line)
   }
 
@@ -296,6 +296,12 @@ function cut(text: string, charsMax: number): string {
 
 /** After an error at the start the node prints all its flags, often more lines than a log keeps. */
 const isUsage = (text: string) => /^ +(-\w, )?--[a-z][\w.-]* /.test(text)
+
+/** The node's libraries write through Go's own logger, as Raft's store does with `Rollback failed: tx closed`. */
+const goLogger = /^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d /
+
+const isForeign = ({ level, fields, message }: LogLine) =>
+  level === undefined && Object.keys(fields).length === 0 && !goLogger.test(message)
 
 const halts = /halting block production|skipping block production|failed to produce block/
 /** A stop or a lost lead only cancels the block in the making. */

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { type EvhaError, usage } from '../../../base/errors.ts'
+import { EvhaError, usage } from '../../../base/errors.ts'
 import { LogReader } from '../../../evnode/log/story.ts'
 import { widthOf } from '../../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../../ui/style.ts'
@@ -20,7 +20,7 @@ export function addExplainLog(program: Command, act: Act): void {
       act(async (shared) => {
         const reader = new LogReader()
         await eachLine(file, (line) => reader.add(line)).catch((cause: unknown) => {
-          throw unreadable(file, cause)
+          throw cause instanceof EvhaError ? cause : unreadable(file, cause)
         })
         const story = reader.story()
         const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
