@@ -38,6 +38,8 @@ test.each([
   ['pruning.pruning_mode', 'all'],
 ])('%s = %j is reported and blocks nothing', (key, value) => {
   expect(problems({ [key]: value }).map(({ blocks }) => blocks)).toEqual([false])
+  // A warning asks for something.
+  expect(problems({ [key]: value })[0]?.cure).not.toMatch(/^nothing/)
 })
 
 test('blockers come first', () => {

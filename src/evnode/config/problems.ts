@@ -127,8 +127,8 @@ const warnings: readonly Rule[] = [
     ({ pruningMode }) => pruningMode !== 'disabled',
     {
       problem: 'pruning is on',
-      why: 'hashes of old blocks cannot be compared',
-      cure: 'nothing to do: evha only needs the newest blocks',
+      why: 'while DA refuses blobs, a follower may prune blocks that are not on DA yet',
+      cure: 'make sure that pruning.pruning_keep_recent outlasts any outage of DA',
     },
   ],
 ]
