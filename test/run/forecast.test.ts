@@ -71,3 +71,14 @@ test('the missing blocks of execution clients are predicted again after the chai
   second()
   expect(told.at(-1)).toContain('first cluster block predicted at 7.1 s')
 })
+
+test('before the stop the used budget is not called downtime', () => {
+  const { clock, second } = steppedClock()
+  const told: string[] = []
+  new Forecast(clock, (text) => told.push(text)).entered(view('window.arm'), {
+    deadlineMs: 120_000,
+    budgetMs: 20_000,
+  })
+  second()
+  expect(told.at(-1)).toContain('used to prepare the stop, and the chain is not down yet;')
+})

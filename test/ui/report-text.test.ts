@@ -172,3 +172,11 @@ test('at a terminal the report fits its width, and loses no word and breaks no c
   expect(words(shown)).toEqual(words(markdown))
   expect(fitted(markdown, Number.POSITIVE_INFINITY)).toBe(markdown)
 })
+
+test('the downtime of a rollback is not named after the attempt of the migration, also while it lasts', () => {
+  const [cutover = expect.fail()] = migrated.standstills
+  for (const endedBy of ['rollback', null] as const) {
+    const text = textOf({ ...migrated, standstills: [cutover, { ...cutover, endedBy }] })
+    expect(text.match(/downtime, [^|]*\w/g)).toEqual(['downtime, attempt 1', 'downtime, rollback'])
+  }
+})

@@ -80,6 +80,8 @@ export class Forecast {
       !committed && end > deadlineMs
         ? ', too late: the run goes back by itself when the budget is used up'
         : ''
-    return `downtime budget: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)} used; first cluster block predicted at ${seconds(end - beganMs)}${over}`
+    // The budget begins with the preparations for the stop.
+    const early = view.tags.has('chain-stopped') ? '' : ' to prepare the stop, and the chain is not down yet'
+    return `downtime budget: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)} used${early}; first cluster block predicted at ${seconds(end - beganMs)}${over}`
   }
 }

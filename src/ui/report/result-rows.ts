@@ -154,13 +154,15 @@ const enders = {
 } as const
 
 /** Every downtime of the chain, whatever the result of its attempt. */
-export const downtimeRows = ({ standstills }: Report): Row[] =>
-  standstills.map(({ attempt, endedBy, lastHeight, lastBlockAt, durationMs }) => {
+export const downtimeRows = ({ standstills, outcome }: Report): Row[] =>
+  standstills.map(({ attempt, endedBy, lastHeight, lastBlockAt, durationMs }, k) => {
     const since = lastBlockAt === null ? '' : ` from ${time(lastBlockAt)}`
     const how = durationMs === null ? 'not measured' : `${duration(durationMs)}${since}`
     const after = lastHeight === null ? '' : `, after block ${lastHeight}`
     const end = endedBy === null ? 'no next block was seen' : enders[endedBy]
-    return [`downtime, attempt ${attempt}`, `${how}${after}; ${end}`]
+    const isWayBack = endedBy === 'rollback' || standstills[k - 1]?.endedBy === 'cluster'
+    const wayBack = outcome === 'recovered' ? 'recovery' : 'rollback'
+    return [`downtime, ${isWayBack ? wayBack : `attempt ${attempt}`}`, `${how}${after}; ${end}`]
   })
 
 /** A run on an existing cluster copies no data, and had no single sequencer. */
