@@ -74,13 +74,10 @@ export async function driveCommand(
     const exitCode = codeOf(end, interrupts)
     const untouched = narrator.state === null && exitCode === 0
     const onStdout = paletteOf(wantsColour(process.stdout, env, shared.color))
+    const asks = whyNotAsked(terminal) === null
     const last =
-      (untouched ? null : towardsWatch(report, shared.stateDir)) ??
-      endLines(
-        { end, log, untouched, asks: whyNotAsked(terminal) === null, ...whereIn(narrator) },
-        palette,
-        widthOf(stderr),
-      )
+      (untouched ? null : towardsWatch(report, shared.stateDir, asks)) ??
+      endLines({ end, log, untouched, asks, ...whereIn(narrator) }, palette, widthOf(stderr))
     return {
       exitCode,
       json: jsonOf('report', report),
@@ -118,14 +115,19 @@ const needsAnswer = ({ run }: Narrator, confirms: ReadonlyMap<string, string>) =
   stateRows(run.machine).some(({ asks }) => asks?.leadsTo !== undefined && !confirms.has(asks.leadsTo))
 
 /** A new cluster's next command. */
-function towardsWatch({ procedure, ok, run, next }: Report, stateDir: string): string[] | null {
+function towardsWatch(
+  { procedure, ok, run, next }: Report,
+  stateDir: string,
+  asks: boolean,
+): string[] | null {
   if (!ok || !isOnlyTold(next ?? '') || !['migrate', 'bootstrap'].includes(procedure)) return null
   const { path } = readRun(findRun(stateDir, run)).runbook
-  const says =
-    'Put the new unit and evnode.yaml into your configuration management; `evha report` lists what else is on the hosts. To set up alerting:'
+  // Without a terminal `--set-up` cannot ask for the URL.
+  const [withUrl, url] = asks ? ['', ''] : [", with your pager's webhook as URL", ' URL']
+  const says = `Put the new unit and evnode.yaml into your configuration management; \`evha report\` lists what else is on the hosts. To set up alerting${withUrl}:`
   return [
     ...wrap(says, widthOf(process.stderr)),
-    `  ${withRunbook('evha watch RUNBOOK --set-up', path, stateDir)}`,
+    `  ${withRunbook(`evha watch RUNBOOK --set-up${url}`, path, stateDir)}`,
   ]
 }
 

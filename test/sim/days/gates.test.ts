@@ -124,3 +124,14 @@ day(
     )
   },
 )
+
+day(
+  'without a terminal the printed `watch --set-up` has a place for the URL that it cannot ask for',
+  async (today) => {
+    const { said } = await today.expectExit(
+      0,
+      `migrate RUNBOOK ${['cutover', 'commit', 'finish'].map((gate) => confirm(gate)).join(' ')}`,
+    )
+    expect(said).toMatch(/webhook as URL: evha watch \S+ --set-up URL/)
+  },
+)
