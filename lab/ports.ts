@@ -1,4 +1,5 @@
 import { createServer } from 'node:net'
+import { blocked } from '../src/base/errors.ts'
 
 /** How many successive ports a lab has. */
 const blockSize = 8
@@ -24,7 +25,10 @@ export async function freeBlock(addresses: readonly string[]): Promise<number[]>
     if ((await areFree(block.slice(0, 1))) && (await areFree(block.slice(1)))) return block
     claim.close()
   }
-  return []
+  throw blocked(
+    `the lab finds no ${blockSize} free ports in a row on ${addresses.join(', ')}`,
+    'stop other labs with `evha lab down`, and check that this machine has those addresses',
+  )
 }
 
 /**
