@@ -123,12 +123,11 @@ function towardsWatch(
   if (!ok || !isOnlyTold(next ?? '') || !['migrate', 'bootstrap'].includes(procedure)) return null
   const { path } = readRun(findRun(stateDir, run)).runbook
   // Without a terminal `--set-up` cannot ask for the URL.
-  const [withUrl, url] = asks ? ['', ''] : [", with your pager's webhook as URL", ' URL']
+  const [withUrl, command] = asks
+    ? ['', 'evha watch RUNBOOK --set-up']
+    : [", with your pager's webhook as URL", 'evha watch RUNBOOK --set-up URL']
   const says = `Put the new unit and evnode.yaml into your configuration management; \`evha report\` lists what else is on the hosts. To set up alerting${withUrl}:`
-  return [
-    ...wrap(says, widthOf(process.stderr)),
-    `  ${withRunbook(`evha watch RUNBOOK --set-up${url}`, path, stateDir)}`,
-  ]
+  return [...wrap(says, widthOf(process.stderr)), `  ${withRunbook(command, path, stateDir)}`]
 }
 
 function whereIn({ state, run }: Narrator) {

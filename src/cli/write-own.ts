@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { usage } from '../base/errors.ts'
-import { fileStart } from '../base/file-start.ts'
+import { fileStart } from '../runbook/file-text.ts'
 
 /**
  * Writes a file for the operator alone, because it names hosts and paths. It replaces only an older file of the same

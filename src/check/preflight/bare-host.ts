@@ -92,15 +92,18 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
 }
 
 /** evha overwrites no binary, because another node of the host may use it. */
-function otherBinary({ host: { spec }, survey, unit }: BareHost, wanted: string): RawFinding[] {
-  if (isUp(unit) || wanted === '' || ['', wanted].includes(survey.binarySha256)) return []
+function otherBinary({ host: { spec }, survey }: BareHost, wanted: string): RawFinding[] {
+  if (wanted === '' || ['', wanted].includes(survey.binarySha256)) return []
   return [
-    blocks('binary-differs', spec.name, {
-      what: `${spec.binary} is another build than the members run`,
-      why: 'members of a cluster must run the same binary',
-      cure: `on ${spec.name}: mv ${spec.binary} ${spec.binary}.before; evha then installs the members' binary`,
-      evidence: `sha256 ${survey.binarySha256.slice(0, 12)}… there, and ${wanted.slice(0, 12)}… on the members`,
-    }),
+    whereIdle(
+      `on ${spec.name}: mv ${spec.binary} ${spec.binary}.before; evha then installs the members' binary`,
+      blocks('binary-differs', spec.name, {
+        what: `${spec.binary} is another build than the members run`,
+        why: 'members of a cluster must run the same binary',
+        cure: "copy the members' binary there",
+        evidence: `sha256 ${survey.binarySha256.slice(0, 12)}… there, and ${wanted.slice(0, 12)}… on the members`,
+      }),
+    ),
   ]
 }
 

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import * as z from 'zod'
 import { usage } from '../../base/errors.ts'
-import { fileStart } from '../../base/file-start.ts'
+import { fileStart } from '../../runbook/file-text.ts'
 import type { Plan } from './plan.ts'
 
 /** The first key of a saved plan, by which a file is recognised as one. */
