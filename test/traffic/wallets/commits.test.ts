@@ -57,18 +57,18 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     await expect.poll(() => early(result().catch(() => 'ended')), soon).toMatch(/0xa1$/)
   })
 
-  test('a caller that leaves during its question for the head holds up nobody, and frees no block', async () => {
-    const { a, b, c, result, readers } = await cluster()
+  test('an answer that ends during its question for the head holds up nobody, and frees no block', async () => {
+    // The first answer that borrows the connection never gives it back.
+    const edit = (lua: string) => {
+      const borrowed = 'client.loan, client.socket, client.begun = loan, nil, client.begun + 1'
+      expect(lua).toContain(borrowed)
+      return lua.replace(borrowed, `${borrowed} if not HasEnded then HasEnded = true core.done() end`)
+    }
+    const { a, b, c, result, readers } = await cluster({ edit })
     c.role = 'down'
     await readers('b')
-    const caller = new AbortController()
-    b.heads = () => {
-      if (b.asked.length === 0 || caller.signal.aborted) return undefined
-      caller.abort()
-      return gate().opened
-    }
-    await expect(result(who, { signal: caller.signal })).rejects.toThrow()
-    expect(await result()).toMatch(/ 0xa1$/)
+    for (let k = 0; k < 3; k++)
+      await expect.poll(() => early(result().catch(() => 'ended')), soon).toMatch(/0xa1$/)
     await readers('b')
     b.blocks.push('0xa2')
     const answer = result()
