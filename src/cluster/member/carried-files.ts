@@ -3,9 +3,11 @@ import { reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { carriedPaths, signerPassphraseKey } from '../../evnode/config/carried.ts'
 import type { StartedNode } from '../../evnode/config/effective.ts'
+import { fileExists } from '../../host/files/swap.ts'
 import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, type Finding } from '../../step-kit/finding.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
@@ -25,25 +27,39 @@ export async function filesAt(context: CommonContext, host: Host, path: string):
   )
 }
 
-/** Copies from the source each such file that a peer lacks; a peer's own file stays. A passphrase needs the runbook's leave. */
+/** What the settings of this node name, each with its place on any member. */
+export const carriedBy = (node: StartedNode, own: NodeSpec) =>
+  carriedPaths(node, own).map(({ key, path }, k) => ({
+    key,
+    pathOn: (spec: NodeSpec) => carriedPaths(node, spec)[k]?.path ?? path,
+  }))
+
+/** Copies a secret file of the source to each peer that lacks it; a peer's own file stays. */
+export async function copyWhereMissing(
+  context: StepContext<MemberFacts>,
+  name: string,
+  pathOn: (spec: NodeSpec) => string,
+): Promise<void> {
+  const { source, peers } = context
+  const isThere = await onEach(peers, (host) => fileExists(context, host, pathOn(host.spec)))
+  const lacking = peers.filter(({ spec }) => isThere[spec.name] !== true)
+  if (lacking.length === 0) return
+  await sendFile(context, source, lacking, {
+    name,
+    path: pathOn(source.spec),
+    sha256: digestInStream,
+    to: (spec) => secretCopy(spec, pathOn(spec), serviceUser(context, spec)),
+  })
+}
+
+/** Copies the source's files. A passphrase needs the runbook's leave. */
 export async function copyCarried(context: StepContext<MemberFacts>): Promise<void> {
-  const { source, peers, runbook } = context
-  const node = await readNodeFiles(context, source)
-  for (const [k, { key, path }] of carriedPaths(node, source.spec).entries()) {
+  const { source, runbook } = context
+  for (const { key, pathOn } of carriedBy(await readNodeFiles(context, source), source.spec)) {
     if (key === signerPassphraseKey && runbook.copy.passphrase !== true) continue
-    const placeOn = (spec: Host['spec']) => carriedPaths(node, spec)[k]?.path ?? path
-    const there = await onEach(peers, (peer) => filesAt(context, peer, placeOn(peer.spec)))
-    for (const file of await filesAt(context, source, path)) {
-      const fileOn = (spec: Host['spec']) => placeOn(spec) + file.slice(path.length)
-      const lacking = peers.filter(({ spec }) => there[spec.name]?.includes(fileOn(spec)) !== true)
-      if (lacking.length === 0) continue
-      await sendFile(context, source, lacking, {
-        name: file,
-        path: file,
-        sha256: digestInStream,
-        to: (spec) => secretCopy(spec, fileOn(spec), serviceUser(context, spec)),
-      })
-    }
+    const path = pathOn(source.spec)
+    for (const file of await filesAt(context, source, path))
+      await copyWhereMissing(context, file, (spec) => pathOn(spec) + file.slice(path.length))
   }
 }
 

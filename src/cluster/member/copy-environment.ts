@@ -2,15 +2,13 @@ import { changes, reads, script } from '../../base/command.ts'
 import { environmentFiles } from '../../evnode/unit/environment.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
 import { digests, readDigests } from '../../host/files/files.ts'
-import { fileExists } from '../../host/files/swap.ts'
-import { type MemberFacts, passphraseFileOf, serviceUser } from '../../host/service-user.ts'
-import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
+import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
+import { sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step-kit/step.ts'
 import { copiedDir } from '../keys/marks.ts'
-import { secretCopy } from '../keys/secret-copy.ts'
-import { copyCarried } from './carried-files.ts'
+import { copyCarried, copyWhereMissing } from './carried-files.ts'
 import { kmsFilesOf } from './install-container.ts'
 
 /** A file of the unit's environment that the source has and a peer lacks. */
@@ -63,18 +61,8 @@ export async function copyEnvironment(context: StepContext<MemberFacts>, unit: U
 /** Copies the source's passphrase to each peer that lacks it, when the runbook allows that. */
 export async function copyPassphrase(context: StepContext<MemberFacts>): Promise<void> {
   if (context.runbook.copy.passphrase !== true) return
-  const { source, peers } = context
   const pathOn = (spec: NodeSpec) => passphraseFileOf(spec, fact(context, 'check').passphraseFile)
-  if (pathOn(source.spec) === '') return
-  const isThere = await onEach(peers, (host) => fileExists(context, host, pathOn(host.spec)))
-  const lacking = peers.filter(({ spec }) => isThere[spec.name] !== true)
-  if (lacking.length === 0) return
-  await sendFile(context, source, lacking, {
-    name: 'the passphrase',
-    path: pathOn(source.spec),
-    sha256: digestInStream,
-    to: (spec) => secretCopy(spec, pathOn(spec), serviceUser(context, spec)),
-  })
+  if (pathOn(context.source.spec) !== '') await copyWhereMissing(context, 'the passphrase', pathOn)
 }
 
 export const modeAndOwner = (path: string) =>
