@@ -2,14 +2,13 @@
 
 import { changes, reads, script } from '../../base/command.ts'
 import { rethrowIfStopped } from '../../base/errors.ts'
-import { carriedPaths } from '../../evnode/config/carried.ts'
 import { signerFile } from '../../evnode/config/effective.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
 import { asideSuffix } from '../../host/fence/key-aside.ts'
-import { remove } from '../../host/files/files.ts'
+import { digests, readDigests, remove } from '../../host/files/files.ts'
 import { guardFiles } from '../../host/guard/member-guard.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import {
@@ -20,11 +19,11 @@ import {
   listStartFiles,
   versionIn,
 } from '../../host/start-files/start-files.ts'
-import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { signerPath } from '../../host/systemd/unit-files.ts'
 import { orNull, runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host } from '../../step-kit/step.ts'
-import { filesAt } from '../member/carried-files.ts'
+import { carriedBy, filesAt } from '../member/carried-files.ts'
 import { sharersOf } from '../member/version/shared-files.ts'
 import { copiedDir, keyMark, sentMark } from './marks.ts'
 
@@ -76,18 +75,24 @@ export async function removeKeyCopies(
   const { spec } = leaver
   const inMemory = [copyDirs(spec).secrets, `${guardFiles(spec).volatile}/good`]
   await runOk(context, leaver, remove('remove the copies of secrets in memory', inMemory))
-  await removeCarried(context, leaver, keeper)
-  if (signing.kms !== undefined) return [`${spec.name}: revoke its access to the KMS`]
-  const passphrase = passphraseFileOf(spec, signing.passphraseFile)
-  const { made, own, marks } = await findCopies(context, leaver, passphrase)
   const named = (paths: readonly string[], why: string) =>
     paths.length === 0 ? [] : [`${spec.name}: ${paths.join(', ')}: ${why}`]
+  const keepers = await readNodeFiles(context, keeper)
+  const unequal = await removeCarried(context, leaver, keeper, keepers)
+  const carried = named(
+    unequal,
+    `kept, because ${keeper.spec.name} has no equal file. Delete these once that node has started without them`,
+  )
+  if (signing.kms !== undefined) return [...carried, `${spec.name}: revoke its access to the KMS`]
+  const passphrase = passphraseFileOf(spec, signing.passphraseFile)
+  const { made, own, marks } = await findCopies(context, leaver, passphrase)
   const stay = [
+    ...carried,
     ...named(own, 'key or passphrase that evha leaves to you; delete what you do not need'),
-    ...named(await otherSecrets(context, leaver, passphrase), 'copies that may hold secrets'),
+    ...named(await otherSecrets(context, leaver, [passphrase, ...unequal]), 'copies that may hold secrets'),
   ]
   // A dry run has started no node that would show that its key opens.
-  if (made.length > 0 && !context.dryRun && !(await keyOpens(context, keeper, leaver, passphrase))) {
+  if (made.length > 0 && !context.dryRun && !(await keyOpens(context, keeper, keepers, leaver, passphrase))) {
     const why = `kept, because key or passphrase of ${keeper.spec.name} have changed since their trial. Delete these once that node has started with them`
     return [...named(made, why), ...stay]
   }
@@ -96,27 +101,42 @@ export async function removeKeyCopies(
   return stay
 }
 
-/** Removes evha's copies of the files that settings name, such as the keyring of `da.tx_signer`, where the keeper has its own. */
-async function removeCarried(context: CommonContext, leaver: Host, keeper: Host): Promise<void> {
-  const node = await readNodeFiles(context, keeper)
+/**
+ * Removes evha's copies of the files that settings name, such as the keyring of `da.tx_signer`, and returns those that stay.
+ * A copy goes only if the keeper's file is equal: a trial opens one key of a keyring, and says nothing about the others.
+ */
+async function removeCarried(
+  context: CommonContext,
+  leaver: Host,
+  keeper: Host,
+  keepers: NodeFiles,
+): Promise<string[]> {
   const marks = copiedDir(leaver.spec)
-  const copies = carriedPaths(node, leaver.spec)
-  for (const [k, { path }] of carriedPaths(node, keeper.spec).entries()) {
-    if ((await filesAt(context, keeper, path)).length === 0) continue
-    const made = await filesAt(context, leaver, `${marks}${copies[k]?.path}`)
-    if (made.length > 0)
-      await runOk(context, leaver, removeFiles([...made.map((mark) => mark.slice(marks.length)), ...made]))
+  const digestsOn = async (host: Host, paths: readonly string[]) =>
+    readDigests(await runOk(context, host, { ...digests(paths), sensitive: true }))
+  const unequal: string[] = []
+  for (const { pathOn } of carriedBy(keepers, keeper.spec)) {
+    const place = pathOn(leaver.spec)
+    const made = (await filesAt(context, leaver, marks + place)).map((mark) => mark.slice(marks.length))
+    if (made.length === 0) continue
+    const onKeeper = (copy: string) => pathOn(keeper.spec) + copy.slice(place.length)
+    const [left, kept] = await Promise.all([digestsOn(leaver, made), digestsOn(keeper, made.map(onKeeper))])
+    const spare = made.filter((copy) => !left.has(copy) || left.get(copy) === kept.get(onKeeper(copy)))
+    if (spare.length > 0)
+      await runOk(context, leaver, removeFiles([...spare, ...spare.map((copy) => marks + copy)]))
+    unequal.push(...made.filter((copy) => !spare.includes(copy)))
   }
+  return unequal
 }
 
 /** Without a trial that has passed with the keeper's files, it is enough that the leaver's files are no better. */
 async function keyOpens(
   context: CommonContext,
   keeper: Host,
+  files: NodeFiles,
   leaver: Host,
   leaversPassphrase: string,
 ): Promise<boolean> {
-  const files = await readNodeFiles(context, keeper)
   const kept = [signerFile(files), passphraseFileIn(nodeCommand(files.unit))].filter(Boolean)
   const listing = await listStartFiles(context, keeper, kept)
   if (kept.some((path) => versionIn(listing, path) === absent)) return false
@@ -195,7 +215,7 @@ for path in "$@"; do pin "$path"; rm -f -- "$pinned"; sync "\${pinned%/*}"; done
   )
 
 /** The environment files that evha has brought, and a container's variables. The operator may have edited those. */
-async function otherSecrets(context: CommonContext, host: Host, passphrase: string): Promise<string[]> {
+async function otherSecrets(context: CommonContext, host: Host, named: readonly string[]): Promise<string[]> {
   const marks = copiedDir(host.spec)
   const list = script(
     `if [ -d "$1" ]; then find "$1" -type f; fi
@@ -207,5 +227,5 @@ if [ -f "$2" ] && [ "$(stat -c %a -- "$2")" = 600 ]; then printf '%s\\n' "$1$2";
   return printed
     .split('\n')
     .map((mark) => mark.slice(marks.length))
-    .filter((path) => path !== '' && path !== passphrase)
+    .filter((path) => path !== '' && !named.includes(path))
 }

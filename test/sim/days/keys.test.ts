@@ -55,6 +55,27 @@ day("the copies stay while the sequencer's own key is damaged", async (today) =>
   expect(leftBehind.join()).toContain(`node-2: ${key}: kept, because`)
 })
 
+day('a copy of a file that a setting names goes only if the sequencer has an equal one', async (today) => {
+  const ring = '/etc/indexer/ring'
+  await today.runOnHost(
+    'node-1',
+    `mkdir -p ${ring}; for name in equal damaged lost; do echo $name > ${ring}/$name; done
+     echo 'indexer.ring: ${ring}' >> /var/lib/ev-node/config/evnode.yaml`,
+  )
+  today.set('settings', { 'indexer.ring': 'path' })
+  await today.migrated('at the finish gate')
+  await today.runOnHost('node-1', `: > ${ring}/damaged; rm ${ring}/lost`)
+  const { leftBehind } = await today.run(5, rollback)
+  const { files } = today.host('node-2')
+  expect(['equal', 'damaged', 'lost'].filter((name) => files.exists(`${ring}/${name}`))).toEqual([
+    'damaged',
+    'lost',
+  ])
+  expect(leftBehind.filter((line) => line.includes(`node-2: ${ring}`))).toEqual([
+    expect.stringMatching(/damaged.*: kept, because node-1 has no equal file/),
+  ])
+})
+
 day('a recovery removes the copies, and a second one those of a host that was lost', async (today) => {
   withoutPassphrase(today, 'node-2', 'node-3')
   await today.migrated()
