@@ -1,5 +1,6 @@
 import { findVotingCluster } from '../../check/inspect/membership.ts'
 import { pointless } from '../../cluster/found.ts'
+import { refuseStopWithoutReturn } from '../../cluster/member/start-needs.ts'
 import { onEach } from '../../step-kit/run-command.ts'
 import { done, readsOnly, type Step } from '../../step-kit/step.ts'
 import { chooseNode } from './choose-node.ts'
@@ -23,11 +24,13 @@ const check: Step<'check', RestartFacts> = {
   ],
   ...readsOnly,
   verify: async (context) => {
-    const { reboot, passphraseFile, leader } = askedOf(context)
+    const { reboot, passphraseFile, leader, together } = askedOf(context)
     if (passphraseFile !== undefined) await readNewPassphrase(context, passphraseFile)
     const found = await findVotingCluster(context)
     if (found.leader === leader) throw pointless(`${leader} leads already`, 'name another member')
     if (reboot) await onEach(askedNodes(context), (host) => refuseDisabled(context, host))
+    // Each turn asks again, but by then the members before it have been stopped in vain.
+    if (!together) await onEach(askedNodes(context), (host) => refuseStopWithoutReturn(context, host))
     if (passphraseFile === undefined) return done(found)
     if (found.kms !== undefined)
       throw pointless(

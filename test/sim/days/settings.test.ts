@@ -136,3 +136,15 @@ day(
     expect(today.invocationOn('node-2')).toBe(before)
   },
 )
+
+day('a restart stops no member while the last in its order could not start again', async (today) => {
+  const file = '/etc/indexer.pem'
+  await today.runOnHost('node-1', `echo pem > ${file}; echo 'indexer.file: ${file}' >> ${config}`)
+  today.set('settings', { 'indexer.file': 'path' })
+  await today.migrated()
+  await today.runOnHost(today.writer, `rm ${file}`)
+  const invocations = () => today.sim.hosts.map(({ name }) => today.invocationOn(name))
+  const before = invocations()
+  expect((await today.expectExit(3, `restart RUNBOOK ${confirm('restart')}`)).said).toContain(file)
+  expect(invocations()).toEqual(before)
+})
