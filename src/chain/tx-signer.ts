@@ -12,15 +12,19 @@ export interface SignerAnswer {
   readonly isOpen: boolean | null
 }
 
+export function signerTarget(address: string) {
+  const [place = '', bracketed, host = bracketed, port] =
+    /(?:\[([^\]]+)\]|([\w.-]+)):(\d+)$/.exec(address) ?? []
+  return { place, host, port: Number(port) }
+}
+
 export async function askSigner(
   context: CommonContext,
   from: Host,
   { address }: TxSigner,
 ): Promise<SignerAnswer> {
-  const [place = '', bracketed, name = bracketed, port] =
-    /(?:\[([^\]]+)\]|([\w.-]+)):(\d+)$/.exec(address) ?? []
-  if (name === undefined) return { place, isOpen: null }
-  return { place, isOpen: await isOpen(context, from, { host: name, port: Number(port) }) }
+  const { place, host, port } = signerTarget(address)
+  return { place, isOpen: host === undefined ? null : await isOpen(context, from, { host, port }) }
 }
 
 export const signerFindings = (name: string, { place, isOpen }: SignerAnswer): Finding[] => [

@@ -16,10 +16,14 @@ interface Loss {
   readonly users: 'works' | 'its full node FAILS' | 'its proxy FAILS' | 'FAILS'
 }
 
-/** A host that the runbook does not know goes by its address. */
-function daHostOf(place: DaPlace, known: readonly NodeSpec[]): string {
-  if (isLoopback(place.host)) return place.member
-  return known.find((spec) => isOnHost(place, spec))?.name ?? `DA on ${place.host}`
+/** The hosts that a member needs for finality. One that the runbook does not know goes by its address. */
+function daHostsOf({ member, host, endpoint }: DaPlace, known: readonly NodeSpec[]): string[] {
+  const named = (at: string, what: string) =>
+    isLoopback(at) ? member : (known.find((spec) => isOnHost({ host: at }, spec))?.name ?? `${what} on ${at}`)
+  return [
+    named(host, 'DA'),
+    ...(endpoint === undefined || endpoint === host ? [] : [named(endpoint, 'consensus')]),
+  ]
 }
 
 /** `voting` has the DA node of each member that votes, or that will. */
@@ -28,12 +32,12 @@ function lossesOf(
   voting: readonly DaPlace[],
   fullNodesOn: readonly string[],
 ): Loss[] {
-  const daHosts = voting.map((place) => daHostOf(place, [...nodes, ...traffic.hosts]))
+  const daHosts = voting.map((place) => daHostsOf(place, [...nodes, ...traffic.hosts]))
   // Without a proxy, users go on sending to the host that they know.
   const doors = traffic.route?.proxies ?? [source.name]
-  return [...new Set([...voting.map(({ member }) => member), ...daHosts, ...doors])].map((host) => {
+  return [...new Set([...voting.map(({ member }) => member), ...daHosts.flat(), ...doors])].map((host) => {
     const left = daHosts.filter((_, k) => voting[k]?.member !== host)
-    const able = left.filter((one) => one !== host).length
+    const able = left.filter((needed) => !needed.includes(host)).length
     const hasQuorum = left.length >= quorum
     const isSure = able === left.length || left.length > quorum
     const withoutProxy = fullNodesOn.includes(host) ? 'its full node FAILS' : 'works'
@@ -69,9 +73,19 @@ function tableOf(losses: readonly Loss[]): string[] {
   )
 }
 
-function nextSteps({ traffic, source }: Cluster, voting: readonly DaPlace[], losses: readonly Loss[]) {
+function nextSteps(cluster: Cluster, voting: readonly DaPlace[]) {
+  const { traffic, source } = cluster
+  // The consensus endpoint has its own step.
+  const losses = lossesOf(
+    cluster,
+    voting.map(({ member, host, isLocal }) => ({ member, host, isLocal })),
+    [],
+  )
   const has = (isWeak: (one: Loss) => boolean, step: string) => (losses.some(isWeak) ? [step] : [])
   const isLocal = voting.some((one) => one.isLocal)
+  const endpoints = voting.flatMap(({ endpoint }) =>
+    endpoint === undefined || isLoopback(endpoint) ? [] : endpoint,
+  )
   return [
     ...has(({ blocks }) => blocks === 'STOP', 'for blocks: bring the missing members back'),
     ...has(
@@ -80,6 +94,11 @@ function nextSteps({ traffic, source }: Cluster, voting: readonly DaPlace[], los
         ? `for finality: use a real DA network, with a DA node for each member. ${localDaInWords}`
         : 'for finality: give each member its own DA node, under `da` of its entry in the runbook',
     ),
+    ...(new Set(endpoints).size < endpoints.length
+      ? [
+          'for blocks and finality: give each member its own da.tx_signer.grpc_address. No member starts while its consensus endpoint is down, so the chain may then stop at the next crash or hand-over',
+        ]
+      : []),
     ...has(
       ({ users }) => users === 'FAILS',
       traffic.route === null
@@ -114,7 +133,7 @@ export function lossRows(
     (name) =>
       `for users: those who ask the full node on ${name} lose it with that host. Point them at the proxies`,
   )
-  return [...tableOf(losses), ...nextSteps(cluster, voting, losses), ...forFullNodes].map((line, k) => [
+  return [...tableOf(losses), ...nextSteps(cluster, voting), ...forFullNodes].map((line, k) => [
     k === 0 ? lossLabel : '',
     line,
   ])

@@ -1,5 +1,6 @@
 // What the loss of a host costs, and the way to another DA node afterwards.
 import { expect, test } from 'vitest'
+import { endpointAt } from '../../src/chain/da/places.ts'
 import { lossRows } from '../../src/check/host-loss.ts'
 import { judge } from '../../src/check/verdict.ts'
 import { hasOtherPublicClient } from '../../src/host/client/process.ts'
@@ -27,6 +28,18 @@ test('the public stack loses finality and its users with node-1', () => {
     expect.stringMatching(/^for finality: use a real DA network.*forgets every blob/),
     expect.stringMatching(/^for users: evha assumes that they send to node-1/),
   ])
+})
+
+test('the consensus endpoint of da.tx_signer counts beside the DA node', () => {
+  const linesWith = (endpoint: string) =>
+    lossRows(
+      clusterWith(...all),
+      all.map((member) => ({ member, host: '127.0.0.1', isLocal: false, ...endpointAt(`${endpoint}:9090`) })),
+    ).join('\n')
+  expect(linesWith('grpc.example')).toMatch(
+    /consensus on grpc.example +continue +STOPS.*No member starts while/s,
+  )
+  expect(linesWith('[::1]')).not.toMatch(/STOP|consensus/)
 })
 
 test.each<[string, readonly string[], readonly string[], readonly string[], readonly string[]]>([

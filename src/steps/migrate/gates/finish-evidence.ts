@@ -1,4 +1,4 @@
-import type { DaPlace } from '../../../chain/da/places.ts'
+import { type DaPlace, endpointAt } from '../../../chain/da/places.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
 import { lossRows } from '../../../check/host-loss.ts'
 import { inspectChain } from '../../../check/inspect/cluster.ts'
@@ -113,9 +113,11 @@ async function daPlacesOf(context: MigrationContext, members: readonly Host[]): 
   const places = await Promise.all(
     members.map((host) =>
       orNull(context, async () => {
+        const { daAddress, txSigner } = await configOn(context, host)
         const place = {
           member: host.spec.name,
-          host: daTarget((await configOn(context, host)).daAddress).host,
+          host: daTarget(daAddress).host,
+          ...endpointAt(txSigner?.address),
         }
         return { ...place, isLocal: first.some((one) => one.isLocal && one.host === place.host) }
       }),
