@@ -23,9 +23,13 @@ export function slowDaServer(daPort: number): Server {
       calls.manner = { ...calls.manner, ...objectOr(text) }
       return [200, JSON.stringify(calls.manner)]
     }
-    // An endpoint that only reads, as beside `da.tx_signer`.
-    if (request.url === '/reads-only' && /"(blob\.Submit|state\.\w+)"/.test(text))
-      return [401, 'Unauthorized\n']
+    // An endpoint that only reads, as beside `da.tx_signer`. Its own account pays for nothing.
+    if (request.url === '/reads-only') {
+      if (text.includes('"blob.Submit"')) return [401, 'Unauthorized\n']
+      const result = { denom: 'utia', amount: calls.manner.emptyFor.includes(from) ? '0' : '9000000000' }
+      if (text.includes('"state.Balance"'))
+        return [200, JSON.stringify({ id: objectOr(text)?.['id'], jsonrpc: '2.0', result })]
+    }
     const second = Math.floor(performance.now() / 1_000)
     counted = { second, requests: second === counted.second ? counted.requests + 1 : 1 }
     const { perSecondMax } = calls.manner

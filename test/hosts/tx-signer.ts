@@ -8,11 +8,12 @@ import { loadRunbook } from '../../src/runbook/load.ts'
 import { writes } from '../fixes.ts'
 import { includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import type { Stage } from '../site/journey.ts'
-import { check, expectExit, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
+import { blocker, check, expectExit, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
 import { invocationOn, onAll, runOnHost } from '../site/site.ts'
 import { stack, writeRunbook } from './compose-stack.ts'
 import { unit } from './found-chain.ts'
 import { addressOf, type Hosts } from './hosts.ts'
+import { slowDaOf } from './slow-da.ts'
 
 const passphrase = 'of-the-da-keyring'
 const token = 'of-the-consensus-endpoint'
@@ -27,7 +28,7 @@ const opensEndpoint = (hosts: Hosts) =>
     'systemd-run -q --collect --unit=consensus systemd-socket-activate -l 9099 /usr/lib/systemd/systemd-socket-proxyd 127.0.0.1:7980',
   )
 
-/** With flags, as the node's guide has it. `da.address` only reads. */
+/** With flags, as the node's guide has it. `da.address` only reads, and its account is empty. */
 async function signsUnderSystemd(hosts: Hosts): Promise<void> {
   await opensEndpoint(hosts)
   const flags = Object.entries({
@@ -45,9 +46,10 @@ async function signsUnderSystemd(hosts: Hosts): Promise<void> {
      chown -R ev-node ${home}/keys ${passphraseFile}; chmod 600 ${unit} ${passphraseFile} ${home}/keys/*/*
      sed -i 's| start | start ${flags.join(' ')} |' ${unit}; systemctl daemon-reload; systemctl restart ev-node`,
   )
+  await slowDaOf(hosts).set({ emptyFor: hosts.names.map(addressOf) })
 }
 
-/** With settings in evnode.yaml that name the container's own paths, and a service of its project. */
+/** With settings in evnode.yaml that name the container's own paths and a service of its project, and with dotted variables. */
 async function signsInCompose(hosts: Hosts): Promise<void> {
   const inside = '/root/.testapp'
   const settings = Object.entries({
@@ -62,7 +64,10 @@ async function signsInCompose(hosts: Hosts): Promise<void> {
   await runOnHost(
     hosts,
     'node-1',
-    `cd ${stack.folder} && docker compose exec -T ${stack.service} sh -c '${lays}' && docker compose restart -t 20 ${stack.service}`,
+    `set -e; cd ${stack.folder}; docker compose exec -T ${stack.service} sh -c '${lays}'
+     sed -i 's/ level: .*/ level: error/' $(docker volume inspect -f '{{.Mountpoint}}' evolve_node-data)/config/evnode.yaml
+     sed -i '/BLOCK_TIME:/a\\      testapp_LOG.LEVEL: info\\n      testapp_LOG.FORMAT: json' docker-compose.yml
+     docker compose up -d -t 20 ${stack.service}`,
     settings.join(''),
   )
   await hosts.on(
@@ -77,6 +82,16 @@ const holders = (hosts: Hosts, text: string, condition = '') =>
     hosts,
     `find /etc /opt/ev-node /run/evha /var/lib -xdev -type f -size -2M ${condition} -exec grep -lF ${text} {} + 2>/dev/null; :`,
   )
+
+const invocations = (hosts: Hosts) => Promise.all(hosts.names.map((host) => invocationOn(hosts, host)))
+
+/** Types a command that must refuse before it stops a member, and returns what it said. */
+async function refuses(hosts: Hosts, line: string, ...gates: string[]): Promise<string> {
+  const before = await invocations(hosts)
+  const { said } = await expectExit(hosts, 3, line, ...gates)
+  expect(await invocations(hosts)).toEqual(before)
+  return said
+}
 
 export function withTxSigner(stage: Stage<Hosts>, isInCompose: boolean): void {
   stage(
@@ -106,33 +121,94 @@ export function withTxSigner(stage: Stage<Hosts>, isInCompose: boolean): void {
     await includesHead(hosts)
   })
 
-  if (!isInCompose)
-    stage('a pause of DA refuses the endpoint; without that endpoint no member is stopped', async (hosts) => {
-      const spec = loadRunbook(hosts.runbook).nodes[1] ?? expect.fail()
-      const asNode = (port: number) =>
-        hosts.on(
-          'node-2',
-          `runuser -u ev-node -- curl -s -m 3 --noproxy '*' http://${addressOf('da')}:${port}/reads-only -d '{}'`,
-        )
-      await runOnHost(hosts, 'node-2', 'bash -s', quoteAll(pauseDa(spec).argv))
-      expect([(await asNode(9099)).code, (await asNode(7980)).code]).toEqual([7, 0])
-      await runOnHost(hosts, 'node-2', 'bash -s', quoteAll(resumeDa(spec).argv))
+  if (isInCompose) inCompose(stage)
+  else underSystemd(stage)
+}
 
-      await runOnHost(hosts, 'da', 'systemctl stop consensus')
-      const before = await Promise.all(hosts.names.map((host) => invocationOn(hosts, host)))
-      const ids = (await check(hosts)).blockers.map(({ id }) => id)
-      expect(ids).toContain('tx-signer-unreachable')
-      const { said } = await expectExit(hosts, 3, 'rollback', 'rollback', 'finality')
-      expect(said).toContain(`no connection to the consensus endpoint ${endpoint}`)
-      expect(await Promise.all(hosts.names.map((host) => invocationOn(hosts, host)))).toEqual(before)
-      await opensEndpoint(hosts)
-      await includesHead(hosts)
-    })
+async function rollsBack(hosts: Hosts): Promise<void> {
+  await goesAlone(hosts, 'rollback', 'rollback')
+  await makesBlocks(hosts, 'node-1')
+  await includesHead(hosts, ['node-1'])
+  expect((await holders(hosts, passphrase)).map(Boolean)).toEqual([true, false, false])
+}
 
-  stage('a rollback stays final, and leaves the keyring only on the sequencer', async (hosts) => {
-    await goesAlone(hosts, 'rollback', 'rollback')
-    await makesBlocks(hosts, 'node-1')
-    await includesHead(hosts, ['node-1'])
-    expect((await holders(hosts, passphrase)).map(Boolean)).toEqual([true, false, false])
+function inCompose(stage: Stage<Hosts>): void {
+  stage('the members log as the dotted variables say, and not as their files do', async (hosts) => {
+    const { home } = loadRunbook(hosts.runbook).source
+    for (const text of await onAll(hosts, `cat ${home}/config/evnode.yaml`))
+      expect(text).toContain('level: error')
+    for (const log of await onAll(hosts, 'docker logs --tail 200 ev-node-member 2>&1'))
+      expect(log).toContain('"level":"info"')
+  })
+
+  stage(
+    "a rollback keeps the signer's new key, and leaves the keyring only on the sequencer",
+    async (hosts) => {
+      const { home } = loadRunbook(hosts.runbook).source
+      const config = `${home}/config/evnode.yaml`
+      await runOnHost(
+        hosts,
+        'node-1',
+        `cd ${home}/ring/keyring-file && cp -p payer.info next.info && sed -i 's/key_name: payer/key_name: next/' ${config}`,
+      )
+      await rollsBack(hosts)
+      expect((await runOnHost(hosts, 'node-1', `cat ${config}`)).stdout).toContain('key_name: next')
+    },
+  )
+}
+
+function underSystemd(stage: Stage<Hosts>): void {
+  const noEndpoint = `no connection to the consensus endpoint ${endpoint}`
+
+  stage('a pause of DA refuses the endpoint; without that endpoint no rollback begins', async (hosts) => {
+    const spec = loadRunbook(hosts.runbook).nodes[1] ?? expect.fail()
+    const asNode = (port: number) =>
+      hosts.on(
+        'node-2',
+        `runuser -u ev-node -- curl -s -m 3 --noproxy '*' http://${addressOf('da')}:${port}/reads-only -d '{}'`,
+      )
+    await runOnHost(hosts, 'node-2', 'bash -s', quoteAll(pauseDa(spec).argv))
+    expect([(await asNode(9099)).code, (await asNode(7980)).code]).toEqual([7, 0])
+    await runOnHost(hosts, 'node-2', 'bash -s', quoteAll(resumeDa(spec).argv))
+
+    await runOnHost(hosts, 'da', 'systemctl stop consensus')
+    expect((await check(hosts)).blockers.map(({ id }) => id)).toContain('tx-signer-unreachable')
+    expect(await refuses(hosts, 'rollback', 'rollback', 'finality')).toContain(noEndpoint)
+    await opensEndpoint(hosts)
+    await includesHead(hosts)
+  })
+
+  stage('a rollback stays final, and leaves the keyring only on the sequencer', rollsBack)
+
+  stage('it migrates to the end', (hosts) => migrates(hosts))
+
+  stage('`restart` stops no member while two lack the passphrase, or the endpoint is down', async (hosts) => {
+    const leader = await leaderOf(hosts)
+    // The member that has its file would be the first to stop.
+    const [first] = hosts.names.filter((host) => host !== leader)
+    const onTwo = (command: string) =>
+      Promise.all(hosts.names.flatMap((host) => (host === first ? [] : runOnHost(hosts, host, command))))
+    await onTwo(`mv ${passphraseFile} /root/aside`)
+    expect(await refuses(hosts, 'restart RUNBOOK', 'restart')).toContain(`without ${passphraseFile}`)
+    await hosts.evha('abort')
+    await onTwo(`mv /root/aside ${passphraseFile}`)
+
+    await runOnHost(hosts, 'da', 'systemctl stop consensus')
+    expect(await refuses(hosts, 'restart RUNBOOK', 'restart')).toContain(noEndpoint)
+    await opensEndpoint(hosts)
+    await hosts.evha('abort')
+    await includesHead(hosts)
+  })
+
+  stage("the signer's account is empty: check claims no funds, and blocks by the outcome", async (hosts) => {
+    // The endpoint's calls come from DA's own host. The account of `da.address` has funds from now on.
+    await slowDaOf(hosts).set({ emptyFor: ['127.0.0.1'] })
+    await blocker(hosts, /no block after \d+ reaches DA/)
+    const { findings, facts } = await check(hosts)
+    expect(findings.map(({ id }) => id)).toContain('tx-signer-unchecked')
+    expect(facts.join()).toContain('No member starts while its consensus endpoint is down')
+    expect(JSON.stringify([findings, facts])).not.toMatch(/funds (last|for)/)
+    await slowDaOf(hosts).set({ emptyFor: [] })
+    await includesHead(hosts)
   })
 }
