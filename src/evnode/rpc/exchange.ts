@@ -10,7 +10,7 @@ export interface HttpRequest {
   readonly path: string
   readonly host?: string
   readonly headers?: Readonly<Record<string, string>>
-  readonly body?: string
+  readonly body?: string | Buffer
   readonly timeoutMs: number
   /** A shorter limit for the opening of the stream. */
   readonly connectMs?: number

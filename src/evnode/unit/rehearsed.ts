@@ -88,7 +88,7 @@ export const testApplication = {
   db: 'testapp',
   listener: 'kv-endpoint',
   /** The body is the transaction as a block has it. */
-  send: (transaction: string) => ({ method: 'POST', path: '/tx', body: transaction }) as const,
+  send: (transaction: string | Buffer) => ({ method: 'POST', path: '/tx', body: transaction }) as const,
   write: (key: string) => testApplication.send(`${key}=1`),
   read: (key: string) => ({ method: 'GET', path: `/kv?key=${key}` }) as const,
 }

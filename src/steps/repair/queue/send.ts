@@ -18,6 +18,6 @@ export function wayToSend(context: NodesContext, leader: Host, client: Execution
   const listen = context.runbook.traffic.route?.listen
   if (proxy === undefined || listen === undefined || leader.spec.db !== testApplication.db) return null
   const open = () => proxy.remote.tunnel({ host: listen.host || '127.0.0.1', port: listen.port })
-  return (text) =>
-    exchange(open, { ...testApplication.send(String(text)), timeoutMs: answerMaxMs, signal: context.signal })
+  return (raw) =>
+    exchange(open, { ...testApplication.send(raw), timeoutMs: answerMaxMs, signal: context.signal })
 }
