@@ -22,15 +22,9 @@ export async function offlineHeight(context: StepContext<MemberFacts>, host: Hos
 }
 
 /**
- * Opens the store. Returns why it would not report its height once the node is stopped; null when it would. If only the lock is
- * in the way, program, user and home are right.
+ * Why the store of a running node would not report its height after a stop; null when it would. The node holds the lock, so
+ * the program opens nothing. If only the lock is in the way, program, user and home are right.
  */
-export async function tryStoppedStore(context: StepContext<MemberFacts>, host: Host): Promise<WhyNot | null> {
-  const read = await askStore(context, host)
-  return read.kind === 'unreadable' ? new WhyNot(whyNot(read)) : null
-}
-
-/** The same for a node that runs. It holds the store's lock, so the program opens nothing. */
 export async function askRunningStore(context: StepContext<MemberFacts>, host: Host): Promise<WhyNot | null> {
   const read = await answerTo(
     context,

@@ -212,7 +212,8 @@ export class Session {
       answers = turn >= calmTurn ? 'approved' : random.pick(['approved', 'approved', 'declined', 'later'])
     }
     return this.#operator.type(verb, this.at, {
-      confirms: [...confirms, ...this.#chosen()],
+      // A fault may have stopped every member, and the judge does not look at finality.
+      confirms: [...confirms, ...(confirms.includes('rollback') ? ['finality'] : []), ...this.#chosen()],
       answers,
       answersAfterMs: random.between(200, 12_000),
     })

@@ -157,8 +157,9 @@ export interface MigrationFacts {
   weighRollback: GateEvidence & {
     /** Absent in older journals. */
     readonly single?: SingleFiles
-    /** Only goes from `apply` to `verify`. */
+    /** These two only go from `apply` to `verify`. */
     readonly muteStores?: Readonly<Record<string, string | null>>
+    readonly stoppedAt?: number
     /** When the gate was prepared, epoch ms; identifies this rollback of the run. Absent in older journals. */
     readonly atMs?: number
     /** DA as it was read while the cluster ran; absent when it did not answer, and in older journals. */

@@ -226,3 +226,44 @@ day('--confirm rollback alone does not approve a rollback that leaves finality s
   expect(await today.nextBlock()).toBe('the cluster')
   await today.expectExit(5, `rollback ${confirm('rollback', 'finality')}`, { weighRollback: stuck })
 })
+
+day('the rollback of a dead cluster needs --confirm finality, and prints that line', async (today) => {
+  await today.migrated('at the finish gate')
+  await today.wait(15_000)
+  for (const name of ['node-3', 'node-2', 'node-1']) await today.runOnHost(name, `systemctl stop ${unit}`)
+  const measuresStores: Part = (real) => ({
+    verify: (context, measured) => {
+      if (measured !== undefined) expect(measured).toMatchObject({ stoppedAt: today.head })
+      return real.verify(context, measured)
+    },
+  })
+  const line = /type `(evha rollback [^`]+)`/
+  const [, printed = ''] =
+    line.exec((await today.expectExit(4, rollback, { weighRollback: measuresStores })).said) ?? []
+  expect(line.exec((await today.expectExit(4, 'rollback')).said)?.[1]).toBe(printed)
+  await today.expectExit(5, printed)
+  expect(await today.nextBlock()).toBe('node-1 alone')
+})
+
+day('without a leader, only a highest store that has read DA keeps finality', async (today) => {
+  await today.migrated('at the finish gate')
+  await today.wait(15_000)
+  today.sim.saysItLeads = () => false
+  const stoppedIsHigher: Part = (real) => ({
+    apply: async (context) => ({ ...(await real.apply(context)), stoppedAt: today.head + 1_000 }),
+  })
+  const oneIsSilent: Part = (real) => ({
+    verify: (context, measured) => {
+      const rpc: typeof context.rpc = (host) =>
+        host.spec.name === 'node-3'
+          ? { ...context.rpc(host), state: async () => ({ kind: 'closed', why: '' }) }
+          : context.rpc(host)
+      return real.verify({ ...context, rpc }, measured)
+    },
+  })
+  for (const weighRollback of [stoppedIsHigher, oneIsSilent])
+    expect((await today.expectExit(4, rollback, { weighRollback })).said).toContain(
+      `only together with ${confirm('finality')}`,
+    )
+  expect((await today.expectExit(5, rollback)).said).not.toContain('finality may')
+})

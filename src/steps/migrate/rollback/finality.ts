@@ -1,4 +1,5 @@
 import { highest, progressOf } from '../../../chain/da/progress.ts'
+import { heightOf } from '../../../chain/head.ts'
 import { leaderAmong } from '../../../chain/leader.ts'
 import { type FinalityAtStop, finalityAtStop, knowsDa } from '../../../cluster/single/keep-finality.ts'
 import { readConfig } from '../../../evnode/config/config.ts'
@@ -7,7 +8,7 @@ import { configOn } from '../../../host/systemd/started-node.ts'
 import { isUnitUp } from '../../../host/systemd/unit-state.ts'
 import type { GateEvidence } from '../../../step-kit/facts.ts'
 import type { Risky } from '../../../step-kit/risk.ts'
-import { orNull, until } from '../../../step-kit/run-command.ts'
+import { onEach, orNull, until } from '../../../step-kit/run-command.ts'
 import type { Host } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import type { DaRead } from './read-da.ts'
@@ -40,38 +41,67 @@ async function isOrGetsHealed(context: MigrationContext, leader: Host): Promise<
   return healed === true
 }
 
-const stuckLabel = 'stuck finality'
+/** A follower reads DA within some of its blocks. */
+const readsWithinMs = 20_000
 
-/** With a leader that is seen to be stuck, the loss is certain. Without a leader it is not known, and the chain is down meanwhile. */
-export const finalityRisk = (rows: GateEvidence['evidence']): Risky =>
-  rows.some(([label]) => label === stuckLabel)
-    ? { risk: { name: 'finality', says: 'no block would become final any more; `evha recover` avoids that' } }
-    : {}
+/**
+ * Whether a member that has caught up on DA also has the highest store, because the sequencer continues from that.
+ * What a stopped store has seen on DA is unknown, and so is the height of a node that runs and does not answer.
+ */
+async function isKeptWithoutLeader(context: MigrationContext, stoppedAt: number): Promise<boolean> {
+  const heads = await onEach(context.nodes, (host) =>
+    orNull(
+      context,
+      async () =>
+        (await heightOf(context, host)) ??
+        ((await isUnitUp(context, host)) ? Number.POSITIVE_INFINITY : null),
+    ),
+  )
+  const top = Math.max(stoppedAt, ...Object.values(heads).map((head) => head ?? 0))
+  const holders = Object.keys(heads).filter((name) => heads[name] === top)
+  if (holders.length === 0 || !Number.isFinite(top)) return false
+  const isRead = async () => (await caughtUp(context)).some((name) => holders.includes(name)) || null
+  return (await until(context, { timeoutMs: readsWithinMs, everyMs: 500, dryRun: true }, isRead)) === true
+}
 
-/** What the gate says when evha knows of no store that keeps finality. */
-export async function finalityRows(
+/** The gate's rows, and the loss that a script must accept, when evha knows of no store that keeps finality. */
+export async function weighFinality(
   context: MigrationContext,
   da: DaRead | null,
-): Promise<GateEvidence['evidence']> {
-  const { facts, nodes, source } = context
+  stoppedAt: number,
+): Promise<Risky & { readonly rows: GateEvidence['evidence'] }> {
+  const { facts, nodes, source, run, runbook } = context
   // The cluster has submitted nothing, and the sequencer has saved its own submissions.
-  if (da !== null && da.highest <= (facts.stopSource?.height ?? da.highest)) return []
+  if (da !== null && da.highest <= (facts.stopSource?.height ?? da.highest)) return { rows: [] }
   const leader = await leaderAmong(context, nodes)
   const isKept =
-    leader === undefined ? (await caughtUp(context)).length > 0 : await isOrGetsHealed(context, leader)
-  if (isKept) return []
+    leader === undefined
+      ? await isKeptWithoutLeader(context, stoppedAt)
+      : await isOrGetsHealed(context, leader)
+  if (isKept) return { rows: [] }
   const { name } = source.spec
-  const who = leader === undefined ? 'no running member has' : `the leader ${leader.spec.name} has not`
+  const who =
+    leader === undefined
+      ? 'no member with the highest block is known to have'
+      : `the leader ${leader.spec.name} has not`
   const risk = `may stop for good on ${name}: ${who} seen all submitted blocks on DA`
   // With --confirm no gate is printed.
   context.tell(`finality ${risk}`)
-  return [
-    [leader === undefined ? 'finality' : stuckLabel, risk],
-    [
-      'to keep it',
-      `do not approve, and type \`evha recover RUNBOOK\`. It lets ${name} read DA before it continues alone`,
+  const accepts = `\`evha rollback ${run} --confirm rollback=${runbook.chain} --confirm finality=${runbook.chain}\``
+  return {
+    risk: {
+      name: 'finality',
+      says: `finality may stop for good. \`evha recover\` avoids that; to accept it, type ${accepts}`,
+    },
+    rows: [
+      [leader === undefined ? 'finality' : 'stuck finality', risk],
+      [
+        'to keep it',
+        `do not approve, and type \`evha recover RUNBOOK\`. It lets ${name} read DA before it continues alone`,
+      ],
+      ['to accept it', `approve at a terminal, or type ${accepts}`],
     ],
-  ]
+  }
 }
 
 /** Prepares the stop of these running members. */

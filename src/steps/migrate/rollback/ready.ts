@@ -1,4 +1,4 @@
-import { askRunningStore, tryStoppedStore } from '../../../chain/offline-height.ts'
+import { askRunningStore, askStore } from '../../../chain/offline-height.ts'
 import { roomFindings } from '../../../check/preflight/resource-findings.ts'
 import { proveWayBack } from '../../../cluster/single/container.ts'
 import { hostSilent, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
@@ -42,13 +42,19 @@ const raftLogReads = 3
 /** Why the store of each stopped member does not report its height, by name. It goes into the journal. */
 export type MuteStores = Readonly<Record<string, string | null>>
 
-/** The question opens the store. */
-export async function askStoppedStores(context: MigrationContext): Promise<MuteStores> {
-  return await onEach(membersOf(context), (host) =>
-    orSilent(async () =>
-      (await isUnitUp(context, host)) ? null : ((await tryStoppedStore(context, host))?.why ?? null),
-    ),
+/** The question opens the store. `stoppedAt` is the height of the highest one. */
+export async function askStoppedStores(
+  context: MigrationContext,
+): Promise<{ muteStores: MuteStores; stoppedAt: number }> {
+  let stoppedAt = 0
+  const muteStores = await onEach(membersOf(context), (host) =>
+    orSilent(async () => {
+      const read = (await isUnitUp(context, host)) ? null : await askStore(context, host)
+      if (read?.kind === 'height') stoppedAt = Math.max(stoppedAt, read.height)
+      return read?.kind === 'unreadable' ? read.said : null
+    }),
   )
+  return { muteStores, stoppedAt }
 }
 
 /** Asks every host and DA everything that the rollback will need; the cluster does not notice it. */

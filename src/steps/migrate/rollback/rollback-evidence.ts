@@ -13,7 +13,7 @@ import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
 import { membersOf } from '../members.ts'
-import { finalityRisk, finalityRows } from './finality.ts'
+import { weighFinality } from './finality.ts'
 import { askStoppedStores, inspectAhead, type Ready } from './ready.ts'
 import { editRows, proveRollback } from './rollback-starts.ts'
 
@@ -28,7 +28,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
     const { source } = context
     if (await orSilent(() => isAttached(context, source)))
       await orSilent(() => updateLauncher(context, source))
-    return { ...(await proveRollback(context)), muteStores: await askStoppedStores(context) }
+    return { ...(await proveRollback(context)), ...(await askStoppedStores(context)) }
   },
   changesOnly: (context) => listTrials(context, 'rollback', membersOf(context)),
   verify: async (context, measured) => {
@@ -39,7 +39,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
     const { name } = context.source.spec
-    const finality = await finalityRows(context, da)
+    const { rows: finality, ...accepts } = await weighFinality(context, da, measured.stoppedAt ?? 0)
     const heads = await Promise.all(
       context.nodes.map(async (host) => {
         const head = await orSilent(() => heightOf(context, host))
@@ -47,7 +47,6 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
       }),
     )
     const { single } = measured
-    const accepts = finalityRisk(finality)
     const gate: MigrationFacts['weighRollback'] & Risky = {
       ...accepts,
       ...(single === undefined ? {} : { single }),
