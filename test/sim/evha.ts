@@ -353,7 +353,7 @@ export class Evha implements Watcher {
             // A healthy DA answers at once, so that the seeds of planted faults keep their timing.
             return sim.daIsSilent ? asked(() => 1) : { kind: 'ok', value: 1 }
           },
-          takesOverWebSocket: async () => sim.daHasWebSockets,
+          takesOverWebSocket: async () => sim.daHasWebSockets(spec.name),
           maySubmit: () => asked(() => true as const),
           tip: () => asked(() => ({ network: '', timeMs: null })),
           account: () => asked(() => 'celestia1sim'),

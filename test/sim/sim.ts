@@ -74,7 +74,7 @@ export class Sim {
   daRefusesLogin = false
   /** A proxy before DA answers a larger POST with 413. */
   daPostMax = Infinity
-  daHasWebSockets = true
+  daHasWebSockets: (host: string) => boolean = () => true
   /** What evha has sent in padded reads. */
   daPaddedBytes = 0
   /** Hosts that the operator's workstation cannot reach. */

@@ -20,7 +20,7 @@ import {
   tokenFindings,
 } from './outlook.ts'
 import { daPlaceOf, isLocalDa, isOnHost, localDaInWords } from './places.ts'
-import { buildCannotPoll, choosePolling } from './polling.ts'
+import { buildCannotPoll, choosePolling, wouldLogKey } from './polling.ts'
 import { type DaContext, ownRoute } from './route.ts'
 
 /** The answers of one host's DA node, and what is wrong with them. */
@@ -257,6 +257,21 @@ function slowness(all: readonly DaAnswers[]): Finding[] {
   ]
 }
 
+/** The future members that would log the key which the sequencer keeps out of its log. */
+function newlyLoggedKey(all: readonly (DaAnswers & { logsKey: boolean })[], producer?: string): Finding[] {
+  const live = all.find(({ spec, logsKey }) => spec.name === producer && !logsKey)
+  return all
+    .filter(({ route, logsKey }) => logsKey && route.daAddress === live?.route.daAddress)
+    .map(({ spec, route }) =>
+      blocks('da-key-logged', spec.name, {
+        what: 'it gets no WebSocket to DA, so its node would log the key in the DA address at each start',
+        why: 'whoever reads its journal or your log collector could use that key',
+        cure: `let ${spec.name} open WebSockets to ${daHostPort(route)}, as ${producer} does; or give it another da.address in the runbook`,
+        evidence: 'a WebSocket from that host; da.address has a path or a query',
+      }),
+    )
+}
+
 /** What evha has found out about the routes of future members. */
 export interface Routes {
   readonly all: readonly DaAccess[]
@@ -286,7 +301,8 @@ export async function inspectRoutes(
           build === null ? { polls: false, findings: [] } : await choosePolling(context, host, route, build)
         const daAddress = addressFor(route.daAddress, polls)
         const access = await inspectAccess(context, host, { ...route, daAddress }, inRunbook)
-        return { ...access, findings: [...access.findings, ...findings] }
+        const logsKey = access.head.kind === 'ok' && (await wouldLogKey(context, host, route))
+        return { ...access, logsKey, findings: [...access.findings, ...findings] }
       }),
     ),
   )
@@ -297,6 +313,7 @@ export async function inspectRoutes(
       ...failed,
       ...all.flatMap(({ findings }) => findings),
       ...jointFindings(all, producer),
+      ...newlyLoggedKey(all, producer),
       ...(build === null || canPoll(build) ? [] : [buildCannotPoll(everyNode)]),
     ],
     daPolls: all.flatMap(({ spec, route }) => (isPolled(route.daAddress) ? spec.name : [])),

@@ -94,6 +94,11 @@ async function tryPolling(
   return { polls, findings: limitFindings(name, addressFor(route.daAddress, polls), limit) }
 }
 
+/** A node that is refused a WebSocket polls by itself, and then logs its whole address (node.md: Polling DA). */
+export const wouldLogKey = async (context: DaContext, host: Host, route: DaRoute): Promise<boolean> =>
+  pollingLogsKey(route.daAddress) &&
+  (await daBy(context, host, { ...route, daTimeoutMs: answerMaxMs }).takesOverWebSocket(0)) !== true
+
 /** The same choice, with its findings told to the operator. */
 export async function shouldPoll(...given: Parameters<typeof choosePolling>): Promise<boolean> {
   const [context] = given

@@ -1,7 +1,13 @@
 // How a member's way to DA differs from the runbook's.
 import { rethrowIfStopped } from '../../base/errors.ts'
 import { type ConfigChanges, mergeConfig } from '../../evnode/config/config.ts'
-import { addressFor, daAddressKey, isPolled } from '../../evnode/config/da-polling.ts'
+import {
+  addressFor,
+  daAddressKey,
+  isPolled,
+  polledAddress,
+  pollingLogsKey,
+} from '../../evnode/config/da-polling.ts'
 import { daTokenKey, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
@@ -22,7 +28,9 @@ export async function changedDa(
     files ?? readNodeFiles(context, host),
   ])
   const present = effectiveConfig(now).daAddress
-  const address = addressFor(own ?? present, polls ?? isPolled(present))
+  const wanted = own ?? present
+  const wouldLogKey = pollingLogsKey(wanted) && polledAddress(wanted) !== present
+  const address = addressFor(wanted, (polls ?? isPolled(present)) && !wouldLogKey)
   const others = Object.entries(routeSettings(route)).filter(
     ([key, value]) => mergeConfig(now.configText, { [key]: value }).diff.length > 0,
   )

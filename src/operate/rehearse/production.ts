@@ -1,5 +1,9 @@
 import { blocked, usage } from '../../base/errors.ts'
+import { wouldLogKey } from '../../chain/da/polling.ts'
+import { ownRoute } from '../../chain/da/route.ts'
 import { readChain } from '../../check/preflight/live-chain.ts'
+import { readConfig } from '../../evnode/config/config.ts'
+import { plainAddress, pollingLogsKey } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { type Settings, settingsOf } from '../../evnode/config/throwaway.ts'
 import { type ExecutionClient, executionClientOf } from '../../evnode/execution.ts'
@@ -12,6 +16,7 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { withoutRun } from '../../run/state/without-run.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import { runOk } from '../../step-kit/run-command.ts'
+import type { StepContext } from '../../step-kit/step.ts'
 import {
   type Identity,
   inspectIdentity,
@@ -51,9 +56,20 @@ export async function productionOf(
       settings: settingsOf(config),
       client: executionClientOf(nodeCommand(files.unit)),
       like: rehearsable(files.unit),
-      daAddress: config.daAddress,
+      daAddress: pollingLogsKey(config.daAddress) ? plainAddress(config.daAddress) : config.daAddress,
     }
   })
+}
+
+/** Production's DA address may have a key, which must not get into the log of a staging host. */
+export async function refuseLoggedKey(context: StepContext, daAddress: string): Promise<void> {
+  const { source } = context
+  const route = { ...readConfig(''), daAddress, ...(await ownRoute(context, source)) }
+  if (route.daAddress === daAddress && (await wouldLogKey(context, source, route)))
+    throw blocked(
+      `${source.spec.name} gets no WebSocket to production's DA, so the rehearsal's node would log the key in that address`,
+      'let that host open WebSockets to DA, or write da.address into the staging runbook',
+    )
 }
 
 export function refuseProductions(staging: Identity, production: Identity): void {

@@ -40,7 +40,7 @@ import {
   removeInstalled,
 } from '../../steps/migrate/rehearse/throwaway-chain.ts'
 import { throwawayClient } from '../../steps/migrate/rehearse/throwaway-clients.ts'
-import { type Production, productionOf, refuseProductions } from './production.ts'
+import { type Production, productionOf, refuseLoggedKey, refuseProductions } from './production.ts'
 import type { Stage } from './rehearse.ts'
 
 export interface StagingOptions {
@@ -112,6 +112,7 @@ export async function installChain(options: StagingOptions): Promise<string> {
   return withoutRun(runbook, options, async (context) => {
     const { source } = context
     await refuseOccupied(context)
+    if (runbook.da.address === undefined) await refuseLoggedKey(context, place.daAddress)
     const execution = hasClients(source.spec, known)
       ? await throwawayClient(context, known?.client ?? null)
       : null

@@ -247,7 +247,7 @@ oldDay('without a WebSocket no address changes, and the limit must be raised', a
   await today.migrated()
   await edit(today, 'node-2', config, polled, plain)
   behindNginx(today)
-  today.sim.daHasWebSockets = false
+  today.sim.daHasWebSockets = () => false
   const found = { id: 'da-request-limit', cure: expect.stringContaining('client_max_body_size') }
   expect(await aboutLimit(today)).toMatchObject([found, found, found])
   await today.expectExit(0, restart)
@@ -277,7 +277,7 @@ day('members that need no polling get neither it nor a padded read', async (toda
 })
 
 day('without a WebSocket they post their submissions, so the limit is tried', async (today) => {
-  today.sim.daHasWebSockets = false
+  today.sim.daHasWebSockets = () => false
   await today.migrated()
   expect(addresses(today)).toEqual([polled, polled, polled])
   behindNginx(today)
@@ -322,4 +322,28 @@ day('no trial gets the key of a DA address, and a rollback gives a `ws` address 
   expect(new Set([...trials].map((text) => text.includes('da.address=http://127.0.0.1:1')))).toEqual(
     new Set([true]),
   )
+})
+
+day(
+  'a peer without a WebSocket blocks a migration, unless the sequencer logs that key too',
+  async (today) => {
+    await edit(today, 'node-1', config, plain, `${plain}/k3y`)
+    today.sim.daHasWebSockets = (host) => host !== 'node-2'
+    expect((await today.check(3)).blockers).toMatchObject([{ id: 'da-key-logged', host: 'node-2' }])
+    today.sim.daHasWebSockets = () => false
+    await today.check(0)
+  },
+)
+
+oldDay('a member that polls, and moves to a DA address with a key, polls no more', async (today) => {
+  await today.migrated()
+  const host = today.host('node-3')
+  Object.assign(host, { spec: { ...host.spec, address: '10.0.0.33' } })
+  today.set('nodes.2.address', '10.0.0.33')
+  today.set('nodes.2.ssh', 'root@10.0.0.33')
+  today.set('nodes.2.da', { address: `${plain}/k3y` })
+  const written = new Set<string | undefined>()
+  today.sim.meets = () => void written.add(addresses(today)[2])
+  await today.expectExit(0, `replace RUNBOOK ${confirm('replace')}`)
+  expect([...written]).toEqual([polled, `${plain}/k3y`])
 })
