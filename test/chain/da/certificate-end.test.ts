@@ -3,6 +3,7 @@ import { type AddressInfo, connect } from 'node:net'
 import { createServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { dayMs } from '../../../src/base/time-words.ts'
+import { ownFindings } from '../../../src/chain/da/access.ts'
 import { certificateEndsMs } from '../../../src/chain/da/certificate-end.ts'
 import { certificateFindings } from '../../../src/chain/da/outlook.ts'
 import { known } from '../../../src/check/measured.ts'
@@ -32,4 +33,14 @@ test.each([
   expect(certificateFindings({ ...answers, certificateEndsMs: answers.atMs + days * dayMs })).toMatchObject(
     findings,
   )
+})
+
+test('an expired certificate is not called one of an unknown authority, and check announces its end', () => {
+  const answers = known(snapshotWith().nodes[0]?.da ?? expect.fail())
+  const findings = (days: number, head = answers.head) =>
+    ownFindings({ ...answers, head, certificateEndsMs: answers.atMs + days * dayMs }, () => '')
+  expect(findings(-3, { kind: 'closed', why: 'certificate has expired' })).toMatchObject([
+    { what: expect.stringContaining('expired 3 days ago'), cure: expect.stringMatching(/^renew/) },
+  ])
+  expect(findings(6).map(({ id }) => id)).toContain('da-certificate-expires')
 })

@@ -139,3 +139,8 @@ day(
     expect(files.exists(key)).toBe(true)
   },
 )
+
+day('a recovery says at its gate that one key will remain', async (today) => {
+  await today.migrated()
+  expect((await today.expectExit(4, 'recover RUNBOOK')).said).toContain('`recover` needs a backup')
+})

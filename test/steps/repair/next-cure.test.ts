@@ -45,6 +45,7 @@ test('a link, a disk and an error of all members are no reason for new files', (
     otherCause({ error, others, syncMs })
   expect(cause('')).toBeNull()
   expect(cause('sync /data/MANIFEST: input/output error')).toMatch(/disk/)
+  expect(cause('fatal error: runtime: out of memory')).toMatch(/too little/)
   expect(cause('', undefined, 250)).toMatch(/disk takes 250 ms/)
   expect(cause('listen tcp 10.0.0.1:5001: bind: cannot assign requested address')).toMatch(/network/)
   expect(cause('blob 7 is too big', [['blob 8 is too big'], ['blob 9 is too big']])).toMatch(/every member/)
