@@ -62,7 +62,7 @@ say(`${realNode ? 'The real node' : 'Stand-in nodes'}, blocks of 1 s, on ${machi
 say('| members | store | check before | migrate | rollback | check of the cluster | restart | repair |')
 say('|---|---|---|---|---|---|---|---|')
 for (const size of values.sizes.split(',').map((wish) => oneOf(wish, sizeNames)))
-  for (const members of values.members.split(',').map((wish) => oneOf(wish, [3, 5, 7] as const)))
+  for (const members of values.members.split(',').map((wish) => oneOf(wish, [3, 5] as const)))
     await withHosts(
       members,
       async (hosts) => {
