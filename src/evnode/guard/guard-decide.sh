@@ -175,7 +175,7 @@ as_leader() {
     if is_spare; then choose resign "This member leads, and its disk hangs or is full."; fi
   elif [ "$client" = bad ] && ((idle > 1)); then
     if is_spare && ((fitPeers > 0)); then choose resign "This member leads, and its execution client does not answer."; fi
-  elif ((aloneWithoutDa > daLossMax)) && is_spare && { ! blocks_come || has_budget; }; then
+  elif ((aloneWithoutDa > daLossMax)) && is_spare && { ! blocks_come || { has_budget && ((fitPeers > departingPeers)); }; }; then
     why="This member leads, and its DA node does not answer. Another member's does."
     [ "$da" = bad ] || why="This member leads, and cannot submit to DA. Another member can."
     if blocks_come; then choose hand_over_for_da "$why"; else choose end_stalled "$why"; fi
@@ -296,18 +296,28 @@ decide_candidacy() {
   fi
 }
 
+# find_usual SURVEY: sets $isUsual to whether this member has the chain's settings. Those are what most members have; it breaks a tie.
+find_usual() {
+  local port isUnlike lead=1
+  while read -r _ _ _ port _ isUnlike; do [ -z "$port" ] || lead=$((lead + (isUnlike ? -1 : 1))); done <<< "$1"
+  isUsual=$((lead >= 0))
+}
+
 # choose_successor TERM SURVEY [FITNESS [SLACK]]: sets $successor to the peer that should follow the leader of that term, for whatever reason;
 # to '' without a quorum or such a fit peer, or when an election has begun. A peer wins only if a quorum has no longer log; a leader that runs
 # still sends it SLACK entries. A fit peer without a fault comes first, and among those the one that has read most of DA.
+# A peer without the chain's settings is chosen only without FITNESS, when the leader goes in any case, and only after every other fit one.
 choose_successor() {
-  local isFit index itsTerm port isSound other backers score best=0
+  local isUsual isFit index itsTerm port isSound isUnlike other backers score best=0
   successor=
-  while read -r isFit index itsTerm port isSound; do
+  find_usual "$2"
+  while read -r isFit index itsTerm port isSound isUnlike; do
     [ -n "$port" ] || continue
     ((itsTerm <= $1)) || { successor='' && return; }
     backers=0
     while read -r _ other _; do [ -z "$other" ] || backers=$((backers + (other <= index + ${4:-0}))); done <<< "$2"
     score=$((1000 * (isFit && isSound) + 100 * isFit + backers))
+    ((!isUnlike || !isUsual)) || score=$((50 * (isFit > 0) + backers)) isFit=0
     ((backers < quorum || isFit < ${3:-0} || score <= best)) || successor=$port best=$score
   done <<< "$2"
 }

@@ -92,9 +92,11 @@ initial_facts() {
   explained=0       # those that the election of this term explains
 
   # Its peers
+  agreed=''         # a digest of this member's settings in which they must agree; '' while it is unknown
   voters=0          # those that vote
   fitPeers=0        # those of them that could lead
-  soundPeers=0      # those of these without a fault
+  departingPeers=0  # those of these whose settings are not the chain's; the next three leave them out
+  soundPeers=0      # fit ones without a fault
   finalPeers=0      # fit ones that have read DA
   readPeers=0       # those of these that have read all of it
   shorterPeers=0    # fit ones whose logs are shorter than its own

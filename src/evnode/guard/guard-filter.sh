@@ -7,6 +7,7 @@
 #   fault      unless it is empty, other guards learn that this member ranks last
 #   hasReadDa  other guards learn that its DA-included height rises
 #   hasReadAll other guards learn that it has read all that is submitted
+#   agreed     unless it is empty, other guards learn whether this member has their settings
 #   holdsUsers the proxies' check of this member fails, so they hold requests
 #   isCutOff   no other member's request arrives
 #   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
@@ -49,6 +50,8 @@ incoming_rules() {
   [ -z "$fault" ] || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $soundQuestion $reset"
   ((hasReadDa)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $finalQuestion $reset"
   ((hasReadAll)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $readQuestion $reset"
+  [ -z "${agreed:-}" ] ||
+    rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $agreedQuestion -m string --algo kmp ! --hex-string $agreedQuestion$agreed $reset"
   # A proxy asks the node's RPC, or its forwarder (src/traffic/route-units.ts).
   for port in "$rpcPort" $((rpcPort <= 64535 ? rpcPort + 1000 : rpcPort - 1000)); do
     ((!holdsUsers)) || rule "-d $raftHost --dport $port $has \"/raft/node HTTP/1.1|0d0a|Host: node|0d0a|\" $reset"

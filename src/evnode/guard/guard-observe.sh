@@ -111,17 +111,30 @@ observe_term() {
   isProving=$((isProving || number > now))
 }
 
+# The settings with `mustAgree` in settings.ts. The process reports da.namespace and da.data_namespace itself, in one spelling.
+observe_agreed() {
+  local namespaces
+  ask /evnode.v1.ConfigService/GetNamespace '{}' && namespaces=$(grep -oE '[0-9a-f]{58}' <<< "$answer") || return
+  read -r number _ < <(cksum <<< "$namespaces ${setting[da.forced_inclusion_namespace]:-} $([ "${setting[node.based_sequencer]:-}" != true ] || echo based)") &&
+    printf -v agreed %08x "$number"
+}
+
 observe_peers() {
-  local isFit index isSound ownIndex=${lastEntry%% *} soundFinal=0 soundRead=0
+  local survey isUsual isFit index isSound isUnlike ownIndex=${lastEntry%% *} soundFinal=0 soundRead=0
   every $((idle > 60 ? 5 : 2)) probe_peers
-  voters=0 fitPeers=0 soundPeers=0 finalPeers=0 readPeers=0 shorterPeers=0
+  voters=0 fitPeers=0 departingPeers=0 soundPeers=0 finalPeers=0 readPeers=0 shorterPeers=0
   [ -e "$volatile/peers" ] || return 0
-  while read -r isFit index _ _ isSound; do
-    # While blocks come, a peer with a much shorter log is one that the leader does not reach.
-    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && ((voters++, fitPeers += isFit > 0, finalPeers += isFit > 1, readPeers += isFit > 2,
-      soundPeers += isSound && isFit > 0, soundFinal += isSound && isFit > 1, soundRead += isSound && isFit > 2))
+  read -r -d '' survey < "$volatile/peers"
+  find_usual "$survey"
+  while read -r isFit index _ _ isSound isUnlike; do
+    [ -n "$index" ] || continue
     shorterPeers=$((shorterPeers + (isFit && index < ${ownIndex:-0})))
-  done < "$volatile/peers"
+    # While blocks come, a peer with a much shorter log is one that the leader does not reach.
+    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) || continue
+    ((voters++, fitPeers += isFit > 0))
+    if ((isUnlike && isUsual)); then ((departingPeers += isFit > 0))
+    else ((finalPeers += isFit > 1, readPeers += isFit > 2, soundPeers += isSound && isFit > 0, soundFinal += isSound && isFit > 1, soundRead += isSound && isFit > 2)); fi
+  done <<< "$survey"
   # A hand-over waits for a sound peer that reads DA, although one with a fault has read all first.
   ((soundFinal == 0)) || readPeers=$soundRead
   printf -v number '%(%s)T' -1
@@ -198,6 +211,7 @@ observe_trouble() {
 observe_each_second() {
   local wasCalm=$isCalm
   ((quiet > 0)) || observe_store
+  [[ -n $agreed || $role:$hold != @(follower:all|leader:none) ]] || observe_agreed
   idle=$((now - roseAt))
   observe_needs
   isCalm=$((isLive && idle <= rest + 1 && quiet == 0 && !isCutOff))
@@ -206,7 +220,7 @@ observe_each_second() {
   if ((!isCalm)); then observe_trouble
   elif is_finality_late || ((isDaPaused || isStopping || 2 * slowAge >= slowMax)); then observe_log_and_peers
   else
-    voters=0 fitPeers=0 soundPeers=0 finalPeers=0 readPeers=0
+    voters=0 fitPeers=0 departingPeers=0 soundPeers=0 finalPeers=0 readPeers=0
     [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"
   fi
   exists isCompared compared

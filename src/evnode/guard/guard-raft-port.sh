@@ -6,6 +6,8 @@
 fitQuestion=evha-fit finalQuestion=evha-fit-da readQuestion=evha-fit-da-all
 # That of a member with a lasting fault refuses this one.
 soundQuestion=evha-sound
+# This one ends with the sender's $agreed, and the filter of a member with another one refuses it. A longer name would pass that filter.
+agreedQuestion=evha-as=
 packedNumber='([0-7].|cc..|cd....|ce.{8}|cf.{16})'
 
 # packed NUMBER: prints its msgpack in hex.
@@ -52,16 +54,17 @@ lead_own_member() { ask_raft "$raftHost/$raftPort" && raft_request "$raftHost/$r
 # start_election PORT: that member stands at once, and the others vote although they know a leader.
 start_election() { raft_request "$1" 3 evha-guard; }
 
-# Prints `IS_FIT LAST_INDEX TERM PORT IS_SOUND` for each peer, as the answers come. IS_FIT counts the first three questions that it does not refuse.
+# Prints `IS_FIT LAST_INDEX TERM PORT IS_SOUND IS_UNLIKE` for each peer, as the answers come. IS_FIT counts the first three questions that it does not refuse.
 survey_peers() {
-  local peer isFit isSound=0 began=$SECONDS questions=(evha-guard "$fitQuestion" "$finalQuestion" "$readQuestion")
+  local peer isFit isSound=0 isUnlike=0 began=$SECONDS questions=(evha-guard "$fitQuestion" "$finalQuestion" "$readQuestion")
   for peer in "${peers[@]}"; do
     for isFit in 3 2 1 0; do
       # A refusal comes at once. A peer that has kept silent gets only the last question.
       ((isFit == 0 || SECONDS - began < 2)) || continue
       ask_raft "$peer" "${questions[isFit]}" || continue
       if ((isFit > 0)) && ask_raft "$peer" "$soundQuestion"; then isSound=1; fi
-      echo "$isFit $itsLastIndex $itsTerm $peer $isSound" && break
+      [ -z "${agreed:-}" ] || ask_raft "$peer" "$agreedQuestion$agreed" || isUnlike=1
+      echo "$isFit $itsLastIndex $itsTerm $peer $isSound $isUnlike" && break
     done &
   done
   wait

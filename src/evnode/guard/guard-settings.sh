@@ -38,7 +38,7 @@ seconds_of() {
 read_settings() {
   local key value listed peer
   while read -r key value; do [[ ! $key =~ ^[a-z_.-]+$ ]] || setting[$key]=$value; done < <(list_settings)
-  for key in raft.enable node.lazy_mode da.tx_signer.enabled; do ! is_on "${setting[$key]:-}" || setting[$key]=true; done
+  for key in raft.enable node.lazy_mode node.based_sequencer da.tx_signer.enabled; do ! is_on "${setting[$key]:-}" || setting[$key]=true; done
   peers=() rank=0
   IFS=, read -r -a listed <<< "${setting[raft.peers]:-}"
   for peer in "${listed[@]}"; do

@@ -90,6 +90,12 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['the same, and no block comes', 'da=bad aloneWithoutDa=31 spent=3 remedies=off logIdle=7', 'end_stalled'],
   ['it makes none, and remedies are off', 'idle=21 spent=3 remedies=off', 'end_stalled'],
   ['the same with a bare quorum', 'da=bad aloneWithoutDa=31 voters=1', 'none'],
+  ['only a peer with other settings has DA', 'da=bad aloneWithoutDa=31 fitPeers=1 departingPeers=1', 'none'],
+  [
+    'only that peer has DA, and no block comes',
+    'da=bad aloneWithoutDa=31 fitPeers=1 departingPeers=1 logIdle=7',
+    'end_stalled',
+  ],
   ['all have lost DA', 'idle=999 da=bad fitPeers=0', 'none'],
   ['too many blocks wait for DA', 'idle=999 waitsForDa=1', 'none'],
   ['its KMS hangs', 'idle=100 waitsForKms=1', 'none'],
@@ -327,8 +333,28 @@ table(
     ['the leader still sends the last entry', "index=100 all='1 51 7 a 0,3 50 7 b 1'", 'b'],
     ['only one with a fault has read what a hand-over needs', "isFit=3 all='3 50 7 a 0,1 50 7 b 1'", 'a'],
     ['nobody has read it', "isFit=3 all='2 50 7 a 1,1 50 7 b 1'", ''],
+    ['the better one has other settings', "all='3 50 7 a 1 1,1 50 7 b 0 0'", 'b'],
+    ['only that one has read what a hand-over needs', "isFit=3 all='3 50 7 a 1 1,2 50 7 b 1 0'", ''],
+    ['only that one is fit, and the leader can stay', "isFit=1 all='3 50 7 a 1 1,0 50 7 b 0 0'", ''],
+    ['only that one is fit, and the leader is gone', "all='0 50 7 a 0 0,1 50 7 b 1 1'", 'b'],
+    ['only that one can win, and the leader is gone', "all='1 51 7 a 1 1,3 50 7 b 1 0'", 'a'],
+    ['the leader is the one that differs', "isFit=3 all='2 50 7 a 1 1,3 50 7 b 1 1'", 'b'],
+    ['the leader breaks a tie', "quorum=3 all='3 50 7 a 1 1,3 50 7 b 1 1,1 50 7 c 1 0'", 'c'],
     ['no quorum', "all='1 50 7 a'", ''],
     ['an election has begun', "all='1 50 7 a,1 50 8 b'", ''],
+  ],
+)
+
+table(
+  'the peers that count as fit, departing, sound, and as having read all of DA',
+  'logIdle=9 lastEntry= peers=(a b)',
+  `volatile=$(mktemp -d); tr , '\\n' <<< "$all" > "$volatile/peers"; every() { :; }; observe_peers; rm -r "$volatile"
+  echo $fitPeers $departingPeers $soundPeers $readPeers`,
+  [
+    ['all agree', "all='3 50 7 a 1 0,3 50 7 b 1 0'", '2 0 2 2'],
+    ['one has other settings', "all='3 50 7 a 1 1,1 50 7 b 0 0'", '2 1 0 0'],
+    ['this member has other settings', "all='3 50 7 a 1 1,3 50 7 b 1 1'", '2 0 2 2'],
+    ['none answers', 'all=', '0 0 0 0'],
   ],
 )
 

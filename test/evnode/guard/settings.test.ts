@@ -1,10 +1,12 @@
 // How the guard reads a member's settings, and the rules that follow from them.
+
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { withLibraries } from '../../../src/base/shell-files.ts'
+import { keysWhere } from '../../../src/evnode/config/settings.ts'
 
 const yaml = `node:
   # block_time: 9s
@@ -80,4 +82,12 @@ test('the filter holds barriers and blocks also in a packet that does not name i
   expect(rules.filter((rule) => !rule.includes('Entries'))).toEqual(
     ['04', '00'].map((type) => expect.stringMatching(`-d 2001:db8::3 --dport 5002 .*Type.${type}.* -j DROP`)),
   )
+})
+
+test('the guard compares each setting in which members must agree', () => {
+  const [comparison = ''] =
+    /^# .*\nobserve_agreed\(\) \{[\s\S]*?^\}/m.exec(
+      readFileSync(new URL('../../../src/evnode/guard/guard-observe.sh', import.meta.url), 'utf8'),
+    ) ?? []
+  for (const key of keysWhere(({ members }) => members === 'mustAgree')) expect(comparison).toContain(key)
 })

@@ -130,6 +130,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['keep_filter', 'now - filteredAt >= 10', '0'],
     ['keep_filter', 'install_filter', 'set_rules'],
   ],
+  otherNamespace: [['survey_peers', 'isUnlike=1', ':']],
   lostDefaultFilter: [['keep_filter', ' || has_lost_filter', '']],
   iptablesFails: [
     ['set_rules', '--noflush || return 1', '--noflush || :'],

@@ -3,6 +3,7 @@ import { readFileSync, utimesSync } from 'node:fs'
 import { expect } from 'vitest'
 import { varintField } from '../../../../src/evnode/wire.ts'
 import { headers } from '../fake-da.ts'
+import { filterIn } from './filter.ts'
 import type { GuardedHost, PacketName } from './guarded-host.ts'
 
 const logFile = 'home/raft/raft-log.db'
@@ -535,6 +536,37 @@ export const scenarios = {
     expectAllowed(host)
     expect(host.has('run/guard/held')).toBe(false)
   }),
+
+  otherNamespace: scenario(
+    'a member with another namespace stands, and gets no lead that another can take',
+    async (host) => {
+      const { node } = host
+      const usual = node.namespace
+      // The rules of this first process become those of the peer that would be chosen.
+      node.namespace = `0x${'7'.repeat(58)}`
+      await follows(host)
+      expect(host.passing).toEqual(standing)
+      const ofOther = filterIn(host.path('tables'))
+      await host.stopGuard()
+      node.namespace = usual
+      await start(host)
+      const ofUsual = filterIn(host.path('tables'))
+      for (const [k, peer] of node.peers.entries())
+        peer.admits = ({ from: { id } }) =>
+          !id.includes('=') ||
+          (k === 0 ? ofOther : ofUsual)({ ...node.packets.fromLeader, payload: Buffer.from(id) })
+      await host.elect()
+      await host.rounds(1)
+      expectAllowed(host)
+      node.replicate()
+      // With a fault the other peer would rank last.
+      const { admits } = node.peers[1]
+      node.peers[1].admits = (request) => request.from.id !== 'evha-sound' && admits(request)
+      await host.signalOfGuard()
+      await host.toTheEnd()
+      expect(electionsStarted(host)).toEqual([0, 1])
+    },
+  ),
 
   installedLate: scenario('a guard that is installed beside a working leader lets it go on', async (host) => {
     await hasFollowed(host, { hasRebooted: true })

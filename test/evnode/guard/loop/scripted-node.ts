@@ -39,6 +39,8 @@ class RaftPort {
   term = 200
   entries: Entry[] = []
   answers = true
+  /** Its host's filter. */
+  admits: (request: RaftRequest) => boolean = () => true
   onRequest: (request: RaftRequest) => void = () => {}
   readonly requests: RaftRequest[] = []
   readonly server = createServer((socket) => void this.#serve(socket))
@@ -59,7 +61,7 @@ class RaftPort {
     const connection = new Connection(socket)
     // The guard also connects only to see whether the port is open.
     const request = await connection.next(readRequest).catch(() => undefined)
-    if (request === undefined || !this.answers) return connection.close()
+    if (request === undefined || !this.answers || !this.admits(request)) return connection.close()
     this.requests.push(request)
     this.onRequest(request)
     const ok =
@@ -85,6 +87,7 @@ export class ScriptedNode {
   storeAnswers = true
   /** Its last block was made after the guard's start. */
   hasNewBlock = false
+  namespace = `0x${Buffer.from(headers[0]?.namespace ?? '', 'base64').toString('hex')}`
   /** Null while DA does not answer. */
   onDa: readonly Blob[] | null = []
   /** Runs before each answer of its RPC, and for `/log-is-read`. */
@@ -213,10 +216,8 @@ export class ScriptedNode {
     if (path === '/raft/node') return [200, `{"is_leader":${this.role === 'leader'},"node_id":"node-1"}\n`]
     if (path === '/health/ready') return [200, 'READY\n']
     if (path.endsWith('/GetBlock')) return [200, recorded('block-2')]
-    if (path.endsWith('/GetNamespace')) {
-      const namespace = `0x${Buffer.from(headers[0]?.namespace ?? '', 'base64').toString('hex')}`
-      return [200, JSON.stringify({ headerNamespace: namespace, dataNamespace: namespace })]
-    }
+    if (path.endsWith('/GetNamespace'))
+      return [200, JSON.stringify({ headerNamespace: this.namespace, dataNamespace: this.namespace })]
     if (!path.endsWith('/GetState')) return [404, '{"code":"not_found","message":"datastore: key not found"}']
     if (!this.storeAnswers) return [500, '{"code":"internal","message":"failed to get state"}']
     const lastBlockTime = `${this.hasNewBlock ? 2999 : 2001}-01-01T00:00:00.5Z`
