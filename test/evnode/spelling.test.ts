@@ -98,6 +98,21 @@ test('a change that an alias would carry to another setting is refused with its 
   )
 })
 
+test.each([
+  ['raft.trailing_logs', '-2', '18446744073709551614'],
+  ['raft.trailing_logs', '1e19', '10000000000000000000'],
+  ['raft.trailing_logs', '"-1"', '-1'],
+  ['db_compactors', '-1', '-1'],
+  ['db_compactors', '-1.5', '-1'],
+  ['db_compactors', '18446744073709551615', '-1'],
+])('%s: %s is read as %s', (key, written, read) => {
+  expect(configValues(`${key}: ${written}\n`).get(key)).toBe(read)
+})
+
+test('a limit of -1 pending blocks is never reached', () => {
+  expect(readConfig('node.max_pending_headers_and_data: -1\n').maxPending).toBe(Number.MAX_SAFE_INTEGER)
+})
+
 test('a rollback carries an edit with the value that the node reads', () => {
   const old = 'da:\n  namespace: 0x1234567890abcdef\n  data_namespace: a\n'
   expect(withValuesOf(old, 'da.data_namespace: 0123\n', ['da.data_namespace'])).toBe(
@@ -120,6 +135,9 @@ test.each([
   ['an alias without an anchor', 'x: *secret'],
   ['an alias of itself', 'x: &x {y: *x}'],
   ['a section that is a word', 'da: secret'],
+  ['a negative fraction in a setting without a sign', 'raft.trailing_logs: -1.5'],
+  ['a number beyond 64 bits', 'db_compactors: 1e19'],
+  ['an endless count', 'da.mempool_ttl: .inf'],
 ])('%s is refused with its line, and without its value', (_, line) => {
   expect(() => readConfig(`db_path: data\n${line}\n`)).toThrow(
     /^evnode.yaml cannot be read: line 2: (?!.*secret)/,

@@ -49,6 +49,8 @@ const wholes: readonly Spelling[] = [
   ['"0x10"', '16'],
   ['1_000', '1000'],
   ['1.9', '1'],
+  ['-1', '18446744073709551615'],
+  ['-0.5', '0'],
 ]
 const durations: readonly Spelling[] = [
   ['2s', '2s'],

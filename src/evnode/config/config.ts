@@ -148,7 +148,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     promotable: flag('node.promotable'),
     basedSequencer: flag('node.based_sequencer'),
     light: flag('node.light'),
-    maxPending: Number(text('node.max_pending_headers_and_data', '0')),
+    maxPending: count(text('node.max_pending_headers_and_data', '0')),
     signerType: text('signer.signer_type', 'file'),
     signerPath: text('signer.signer_path', 'config'),
     kms:
@@ -205,9 +205,12 @@ function raftIn({ text, flag, ms }: Reader): RaftConfig {
     electionMs: ms('raft.election_timeout', 1000),
     leaseMs: ms('raft.leader_lease_timeout', 175),
     sendMs: ms('raft.send_timeout', 200),
-    trailingLogs: Number(text('raft.trailing_logs', '200')),
+    trailingLogs: count(text('raft.trailing_logs', '200')),
   }
 }
+
+/** A larger number would be printed with other digits, which the node may refuse. */
+const count = (text: string) => Math.min(Number(text), Number.MAX_SAFE_INTEGER)
 
 function list(text: string): readonly string[] {
   return text

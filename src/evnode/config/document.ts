@@ -15,7 +15,7 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { type EvhaError, usage } from '../../base/errors.ts'
-import { settingText, type Typed, typedWord } from './scalar.ts'
+import { dependsOnProcessor, settingText, type Typed, typedWord } from './scalar.ts'
 import { settings } from './settings.ts'
 
 export type Entry = Pair<ParsedNode, ParsedNode | null>
@@ -69,6 +69,8 @@ export function valuesIn(document: Document.Parsed, text = ''): ConfigFile['valu
       const key = prefix + nameOf(entry).toLowerCase()
       const node = resolved(document, entry.value)
       if (isMap(node)) read(node, `${key}.`, depth + 1)
+      if (dependsOnProcessor(typedOf(node), settings.get(key)?.type))
+        throw unreadable(text, entry.key.range[0], `${key} takes a whole number, and cannot hold this one`)
       const value = isMap(node) ? null : settingIn(document, node, key)
       if (value !== null && sectionNames.has(key))
         throw unreadable(text, entry.key.range[0], `${key} is not a list of keys`)

@@ -156,7 +156,8 @@ function spelled(key: string, value: string, indent: string | null, style?: stri
   }
   const isBare =
     (type === 'switch' && /^(true|false)$/.test(value)) ||
-    ((type === 'whole' || type === 'fraction') && /^(0|[1-9]\d{0,14})(\.\d+)?$/.test(value))
+    ((type === 'whole' || type === 'signed' || type === 'fraction') &&
+      /^(0|[1-9]\d{0,14})(\.\d+)?$/.test(value))
   return ` ${isBare ? value : asText(value, indent, style)}`
 }
 

@@ -56,10 +56,22 @@ function floatText(value: number): string {
 export function settingText(value: NonNullable<Typed>, type: SettingType | undefined): string {
   if (type === 'switch') return switchText(value)
   if (typeof value === 'boolean') return String(type === undefined ? value : Number(value))
-  if (typeof value === 'number') return floatText(type === 'whole' ? Math.trunc(value) + 0 : value)
-  if (typeof value === 'string' && type === 'whole')
-    return String(wholeNumber(value.replaceAll('_', '') || '0') ?? value)
-  return String(value)
+  if (type !== 'whole' && type !== 'signed')
+    return typeof value === 'number' ? floatText(value) : String(value)
+  if (typeof value === 'string') return String(wholeNumber(value.replaceAll('_', '') || '0') ?? value)
+  if (typeof value === 'number' && !Number.isFinite(value)) return floatText(value)
+  return String(in64Bits(typeof value === 'number' ? BigInt(Math.trunc(value)) : value, type))
+}
+
+/** The node keeps the bits of a whole number, so -1 without a sign is the largest one. */
+const in64Bits = (value: bigint, type: 'whole' | 'signed') =>
+  type === 'whole' ? BigInt.asUintN(64, value) : BigInt.asIntN(64, value)
+
+/** Go leaves to the processor what a float becomes in a type that cannot hold it. */
+export function dependsOnProcessor(value: Typed, type: SettingType | undefined): boolean {
+  if (typeof value !== 'number' || (type !== 'whole' && type !== 'signed')) return false
+  const whole = Number.isFinite(value) ? BigInt(Math.trunc(value)) : undefined
+  return whole === undefined || in64Bits(whole, type) !== whole
 }
 
 function switchText(value: NonNullable<Typed>): string {

@@ -1,7 +1,7 @@
 // What each setting of the node is. Code that copies, prints or compares settings asks this table.
 
-/** How the node decodes a value. */
-export type SettingType = 'text' | 'switch' | 'whole' | 'fraction' | 'duration' | 'list'
+/** How the node decodes a value. `whole` and `signed` have 64 bits, and `whole` has no sign. */
+export type SettingType = 'text' | 'switch' | 'whole' | 'signed' | 'fraction' | 'duration' | 'list'
 
 export type SettingKind =
   /** It may be copied to any host, and printed. */
@@ -33,8 +33,8 @@ export interface Setting {
 const table: Readonly<Record<string, Setting>> = {
   clear_cache: { type: 'switch', is: 'plain' },
   db_path: { type: 'text', is: 'path' },
-  db_compactors: { type: 'whole', is: 'plain', members: 'mayDiffer' },
-  db_value_threshold: { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  db_compactors: { type: 'signed', is: 'plain', members: 'mayDiffer' },
+  db_value_threshold: { type: 'signed', is: 'plain', members: 'mayDiffer' },
   db_badger_options: { type: 'text', is: 'plain', members: 'mayDiffer' },
 
   'raft.enable': { type: 'switch', is: 'evha' },
@@ -75,7 +75,7 @@ const table: Readonly<Record<string, Setting>> = {
   'da.block_time': { type: 'duration', is: 'plain' },
   'da.request_timeout': { type: 'duration', is: 'plain' },
   'da.mempool_ttl': { type: 'whole', is: 'plain' },
-  'da.max_submit_attempts': { type: 'whole', is: 'plain' },
+  'da.max_submit_attempts': { type: 'signed', is: 'plain' },
   'da.batching_strategy': { type: 'text', is: 'plain' },
   'da.batch_size_threshold': { type: 'fraction', is: 'plain' },
   'da.batch_max_delay': { type: 'duration', is: 'plain' },
@@ -107,11 +107,11 @@ const table: Readonly<Record<string, Setting>> = {
   'signer.kms.aws.region': { type: 'text', is: 'plain' },
   'signer.kms.aws.profile': { type: 'text', is: 'plain' },
   'signer.kms.aws.timeout': { type: 'duration', is: 'plain' },
-  'signer.kms.aws.max_retries': { type: 'whole', is: 'plain' },
+  'signer.kms.aws.max_retries': { type: 'signed', is: 'plain' },
   'signer.kms.gcp.key_name': { type: 'text', is: 'plain' },
   'signer.kms.gcp.credentials_file': { type: 'text', is: 'path' },
   'signer.kms.gcp.timeout': { type: 'duration', is: 'plain' },
-  'signer.kms.gcp.max_retries': { type: 'whole', is: 'plain' },
+  'signer.kms.gcp.max_retries': { type: 'signed', is: 'plain' },
 
   'pruning.pruning_mode': { type: 'text', is: 'plain', members: 'mayDiffer' },
   'pruning.pruning_keep_recent': { type: 'whole', is: 'plain', members: 'mayDiffer' },
@@ -124,7 +124,7 @@ const table: Readonly<Record<string, Setting>> = {
   'instrumentation.namespace': { type: 'text', is: 'plain' },
   'instrumentation.prometheus': { type: 'switch', is: 'plain', members: 'mayDiffer' },
   'instrumentation.prometheus_listen_addr': { type: 'text', is: 'ownAddress' },
-  'instrumentation.max_open_connections': { type: 'whole', is: 'plain', members: 'mayDiffer' },
+  'instrumentation.max_open_connections': { type: 'signed', is: 'plain', members: 'mayDiffer' },
   'instrumentation.pprof': { type: 'switch', is: 'plain', members: 'mayDiffer' },
   'instrumentation.pprof_listen_addr': { type: 'text', is: 'ownAddress' },
   'instrumentation.tracing': { type: 'switch', is: 'plain' },
