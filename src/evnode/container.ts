@@ -2,6 +2,7 @@ import { posix } from 'node:path'
 import { isMap, parseDocument } from 'yaml'
 import { blocked, EvhaError } from '../base/errors.ts'
 import { quote, quoteAll } from '../base/quote.ts'
+import { isSecretFile, keyOfFlag, settings } from './config/settings.ts'
 import { homeOfStart } from './unit/node-command.ts'
 
 export interface Mount {
@@ -123,15 +124,15 @@ export function intoVolume(container: Container, dir: string): string {
 }
 
 /** A flag that names a file with a secret. */
-export const secretFlag =
-  /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|\.tx_signer\.passphrase_file$|^--?evm\.jwt-secret-file$/
+export const namesSecretFile = (flag: string): boolean =>
+  isSecretFile(settings.get(keyOfFlag(flag))) || /^--?evm\.jwt-secret-file$/.test(flag)
 
 /** An entrypoint may have made such a file at its first start, and would make another in a new container. */
 export const secretsInNoVolume = ({ argv, mounts, workingDirectory }: Container): string[] =>
   argv.flatMap((word, at) => {
     const [, flag = word, written = argv[at + 1] ?? ''] = /^([^=]+)=(.*)$/s.exec(word) ?? []
     const path = posix.resolve(workingDirectory, written)
-    return secretFlag.test(flag) && written !== '' && mountOf(path, mounts) === undefined ? [path] : []
+    return namesSecretFile(flag) && written !== '' && mountOf(path, mounts) === undefined ? [path] : []
   })
 
 export function recreate(container: Container): string {
@@ -166,6 +167,6 @@ const keptKeys = [
 /** Those of a member's compose file, with the operator's later edits. */
 export function keptIn(composeText: string): KeptSettings {
   const service = parseDocument(composeText).getIn(['services', 'node'])
-  const settings: Record<string, unknown> = isMap(service) ? service.toJSON() : {}
-  return Object.fromEntries(Object.entries(settings).filter(([key]) => keptKeys.includes(key)))
+  const all: Record<string, unknown> = isMap(service) ? service.toJSON() : {}
+  return Object.fromEntries(Object.entries(all).filter(([key]) => keptKeys.includes(key)))
 }

@@ -303,7 +303,14 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
       const container = { ...held, argv: text.split(' ') }
       const home = homeIn(container)
       const config = readConfig('')
-      return seenFromHost({ ...onHost, container, others: [container], home, config }).words.join(' ')
+      return seenFromHost({
+        ...onHost,
+        container,
+        others: [container],
+        home,
+        config,
+        inFile: new Map(),
+      }).words.join(' ')
     },
     'evm start --home=/root/.evm --evnode.da.address http://da:7980 --evm.jwt-secret-file /root/.evm/jwt.hex',
   ],
@@ -610,6 +617,8 @@ const within: Readonly<Record<string, string>> = {
   lineAt: 'readConfig',
   agreedValues: 'readConfig',
   mayBeSecret: 'shownValue',
+  keyOfFlag: 'seenFromHost',
+  namesSecretFile: 'seenFromHost',
   namesOwnAddress: 'raftUnit',
   movedAddress: 'movedListeners',
   maySetSetting: 'mayHaveSettingVariables',

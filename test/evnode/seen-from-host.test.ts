@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import { seenFromHost } from '../../src/evnode/compose/seen-from-host.ts'
 import { readConfig } from '../../src/evnode/config/config.ts'
+import { configValues } from '../../src/evnode/config/text.ts'
 import { type Container, homeIn } from '../../src/evnode/container.ts'
 
 const volume = { source: '/var/lib/docker/volumes/chain_data/_data', destination: '/root/.evm' }
@@ -58,6 +59,7 @@ const view = (
     place: '/var/lib/ev-node',
     secrets: '/etc/ev-node',
     config: readConfig(wish.yaml ?? 'da:\n  address: http://local-da:7980\n'),
+    inFile: configValues(wish.yaml ?? ''),
     address: wish.address ?? '192.0.2.11',
     busy: wish.busy ?? [7676],
   })

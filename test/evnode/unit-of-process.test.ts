@@ -43,6 +43,9 @@ test('relative paths become absolute, except that of the database, and a default
   ).toBe(
     'start --evnode.signer.passphrase_file /home/a/pass --evnode.db_path=data --evnode.log.level info --home=/home/a/.app',
   )
+  expect(moved('start --home=/h --evnode.da.tx_signer.keyring_dir=keys')).toBe(
+    'start --home=/h --evnode.da.tx_signer.keyring_dir=keys',
+  )
   expect(moved('start --home=chain --evm.jwt-secret-file=jwt')).toBe(
     'start --home=/home/a/bin/chain --evm.jwt-secret-file=/home/a/bin/jwt',
   )

@@ -5,7 +5,15 @@ import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { kmsFileKey } from '../config/kms.ts'
 import { defaultClientP2pPort, isWildcard, namesListener } from '../config/listeners.ts'
-import { type Container, type HeldHome, mountOf, recreate, secretFlag, WrongMounts } from '../container.ts'
+import { isNeededEndpoint, keyOfFlag, keysWhere, settings } from '../config/settings.ts'
+import {
+  type Container,
+  type HeldHome,
+  mountOf,
+  namesSecretFile,
+  recreate,
+  WrongMounts,
+} from '../container.ts'
 import { homeOfStart } from '../unit/node-command.ts'
 import { HostPorts } from './host-ports.ts'
 
@@ -19,6 +27,8 @@ export interface HostView {
   /** The place for secrets outside of the data. */
   readonly secrets: string
   readonly config: NodeConfig
+  /** The values of its evnode.yaml. */
+  readonly inFile: ReadonlyMap<string, string>
   /** An address at which other hosts reach this one. */
   readonly address: string
   /** Ports of the host on which something listens, or that a service declares. */
@@ -47,9 +57,8 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const secrets: { from: string; to: string }[] = []
   const path = (written: string, flag: string): string => {
     const inside = posix.resolve(container.workingDirectory, written)
-    if (secretFlag.test(flag)) {
-      // The two passphrases may be files of the same name.
-      const to = `${view.secrets}/${flag.includes('tx_signer') ? 'tx-signer-' : ''}${posix.basename(inside)}`
+    if (namesSecretFile(flag)) {
+      const to = `${view.secrets}/${copyPrefix(keyOfFlag(flag))}${posix.basename(inside)}`
       secrets.push({ from: inside, to })
       return to
     }
@@ -63,11 +72,10 @@ export function seenFromHost(view: HostView): SeenFromHost {
   }
   const ports = new HostPorts(container, view.address, view.busy)
   const value = (written: string, flag: string) => {
-    if (namesListener(flag.replace(/^--?/, ''))) return ports.own(written, ports.privateAddress)
-    if (flag.endsWith('tx_signer.grpc_address'))
-      return onHost(`grpc://${written}`, 'da.address', view, ports).slice('grpc://'.length)
-    if (written !== '' && (secretFlag.test(flag) || flag.endsWith('.signer.signer_path')))
-      return path(written, flag)
+    const key = keyOfFlag(flag)
+    if (settings.get(key)?.is === 'ownAddress' || namesListener(flag.replace(/^--?/, '')))
+      return ports.own(written, ports.privateAddress)
+    if (written !== '' && (namesSecretFile(flag) || key === 'signer.signer_path')) return path(written, flag)
     return written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
       ? path(written, flag)
       : onHost(written, flag, view, ports)
@@ -75,34 +83,19 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const rpc = rpcOf(view, ports)
   const p2p = p2pOf(view, ports)
   const [verb = 'start', ...args] = container.argv.slice(1)
-  const replaced = p2p === config.p2pListen ? 'rpc\\.address' : '(rpc\\.address|p2p\\.listen_address)'
-  const words = withoutFlag(args, new RegExp(`^--?(evnode|rollkit)\\.${replaced}$`)).map((word, at, all) => {
+  const replaced = ['rpc.address', ...(p2p === config.p2pListen ? [] : ['p2p.listen_address'])]
+  const words = withoutFlags(args, replaced).map((word, at, all) => {
     const [, flag = '', written] = /^(--?[^=]+)=([\s\S]*)$/.exec(word) ?? []
     if (written !== undefined) return `${flag}=${value(written, flag)}`
     return word.startsWith('-') ? word : value(word, all[at - 1] ?? '')
   })
-  const daAddress = onHost(config.daAddress, 'da.address', view, ports)
-  const gives = (key: string) =>
-    words.some((word) => new RegExp(`^--?(evnode|rollkit)\\.${key}(=|$)`).test(word))
-  const instruments = Object.entries({
-    prometheus: config.prometheusListen,
-    pprof: config.pprofListen,
-  }).flatMap(([name, inside]) => {
-    if (gives(`instrumentation\\.${name}_listen_addr`)) return []
-    const outside = ports.own(inside, ports.privateAddress)
-    return outside === inside ? [] : [`--evnode.instrumentation.${name}_listen_addr=${outside}`]
+  const gives = (key: string) => words.some((word) => keyOfFlag(word.split('=')[0] ?? '') === key)
+  // evnode.yaml has the container's paths and stays unchanged for the way back.
+  const overrides = Object.entries(placesOf(view)).flatMap(([key, inside]) => {
+    const outside = inside && !gives(key) ? value(inside, `--evnode.${key}`) : inside
+    return outside === inside ? [] : `--evnode.${key}=${outside}`
   })
-  const [kmsFile, kmsFlag] = [config.kms?.settings[kmsFileKey], `--evnode.${kmsFileKey}`]
-  const { address, keyringDir, backend, passphraseFile } = config.txSigner ?? {}
-  const ofTxSigner = Object.entries({
-    grpc_address: address,
-    keyring_dir: keyringDir,
-    passphrase_file: passphraseFile,
-  }).flatMap(([name, inside]) => {
-    const flag = `--evnode.da.tx_signer.${name}`
-    const outside = inside && !gives(`da\\.tx_signer\\.${name}`) ? value(inside, flag) : inside
-    return outside === inside ? [] : `${flag}=${outside}`
-  })
+  const { keyringDir, backend } = config.txSigner ?? {}
   const { reached, forwarded, named } = ports
   return {
     home: `${place}${home.rest}`,
@@ -111,16 +104,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
       verb,
       ...(homeOfStart(container.argv, '/') === '' ? [`--home=${place}${home.rest}`] : []),
       ...words,
-      // evnode.yaml has the container's paths and stays unchanged for the way back.
-      ...(config.signerType === 'file' && !gives('signer\\.signer_path')
-        ? [`--evnode.signer.signer_path=${path(config.signerPath, 'signer.signer_path')}`]
-        : []),
-      ...(daAddress !== config.daAddress && !gives('da\\.address')
-        ? [`--evnode.da.address=${daAddress}`]
-        : []),
-      ...(kmsFile !== undefined && !gives(kmsFileKey) ? [`${kmsFlag}=${path(kmsFile, kmsFlag)}`] : []),
-      ...ofTxSigner,
-      ...instruments,
+      ...overrides,
       ...(p2p === config.p2pListen ? [] : [`--evnode.p2p.listen_address=${p2p}`]),
       `--evnode.rpc.address=${rpc.listen}`,
     ],
@@ -130,6 +114,35 @@ export function seenFromHost(view: HostView): SeenFromHost {
       : [],
     inside: hostPort(config.rpc.host, config.rpc.port),
     ports: { reached, forwarded: forwarded.filter(({ listen }) => listen !== rpc.listen), named },
+  }
+}
+
+/** Secret files of two sections may have the same name. Those of the chain's signer and of the application keep theirs. */
+function copyPrefix(key: string): string {
+  const section = key.split('.').at(-2) ?? key
+  return key === '' || key.startsWith('signer.') ? '' : `${section.replaceAll('_', '-')}-`
+}
+
+/** The paths and addresses that the node uses, by key. `config` has the defaults, and knows which of its own are unused. */
+function placesOf({ config, inFile }: HostView): Readonly<Record<string, string | undefined>> {
+  const { txSigner } = config
+  const used = {
+    'signer.signer_path': config.signerType === 'file' ? config.signerPath || '.' : undefined,
+    'da.address': config.daAddress,
+    [kmsFileKey]: config.kms?.settings[kmsFileKey],
+    'da.tx_signer.grpc_address': txSigner?.address,
+    'da.tx_signer.keyring_dir': txSigner?.keyringDir,
+    'da.tx_signer.passphrase_file': txSigner?.passphraseFile,
+    'instrumentation.prometheus_listen_addr': config.prometheusListen,
+    'instrumentation.pprof_listen_addr': config.pprofListen,
+    // The node takes the passphrase only from a flag, and `check` refuses a store in another place.
+    'signer.passphrase_file': undefined,
+    db_path: undefined,
+  }
+  const others = keysWhere((one) => one.is === 'path' || one.is === 'ownAddress' || isNeededEndpoint(one))
+  return {
+    ...used,
+    ...Object.fromEntries(others.flatMap((key) => (key in used ? [] : [[key, inFile.get(key)]]))),
   }
 }
 
@@ -155,23 +168,24 @@ function p2pOf({ config }: HostView, ports: HostPorts): string {
 /** Replaces the name of a Compose service in an address by its port on the host. */
 function onHost(written: string, flag: string, { container, others }: HostView, ports: HostPorts): string {
   const [, scheme = '', name = '', port = '', rest = ''] =
-    /^(\w+:\/\/(?:[^/@]*@)?)([^/:@]+):(\d+)(.*)$/s.exec(written) ?? []
+    /^(\w+:\/\/(?:[^/@]*@)?)?([^/:@]+):(\d+)(.*)$/s.exec(written) ?? []
+  // All members use the same DA, but each its own client.
+  const isShared = isNeededEndpoint(settings.get(keyOfFlag(flag)))
   const other = others.find(({ names }) =>
     Object.keys(container.names).some((network) => names[network]?.includes(name)),
   )
-  if (other === undefined) return written
+  if (other === undefined || (scheme === '' && !isShared)) return written
   if (flag.endsWith('evm.engine-url')) {
     const [, p2pPort = defaultClientP2pPort] = /\s--port[ =](\d+)/.exec(other.argv.join(' ')) ?? []
     ports.peering(other, Number(p2pPort))
   }
-  // All members use the same DA, but each its own client.
-  return `${scheme}${ports.other(other, Number(port), flag.endsWith('da.address'))}${rest}`
+  return `${scheme}${ports.other(other, Number(port), isShared)}${rest}`
 }
 
-/** The words without a flag, with its value in the same word or in the next. */
-function withoutFlag(words: readonly string[], flag: RegExp): readonly string[] {
-  return words.filter((word, at) => {
-    const name = word.split('=')[0] ?? ''
-    return !flag.test(name) && !(flag.test(words[at - 1] ?? '') && !word.startsWith('-'))
-  })
+/** The words without the flags of these settings, each with its value in the same word or in the next. */
+function withoutFlags(words: readonly string[], keys: readonly string[]): readonly string[] {
+  const names = (flag = '') => keys.includes(keyOfFlag(flag))
+  return words.filter(
+    (word, at) => !names(word.split('=')[0]) && !(names(words[at - 1]) && !word.startsWith('-')),
+  )
 }

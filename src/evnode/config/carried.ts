@@ -1,7 +1,7 @@
 // The files beside the chain's key that a node needs at its start, and that every member must have.
 import { resolve } from 'node:path'
 import { effectiveConfig, type StartedNode, settingValues, workingDirectory } from './effective.ts'
-import { type Described, describedAs } from './settings.ts'
+import { type Described, describedAs, keysWhere, settings as known } from './settings.ts'
 
 export interface Carried {
   /** The setting that names it. */
@@ -11,6 +11,9 @@ export interface Carried {
 }
 
 export const signerPassphraseKey = 'da.tx_signer.passphrase_file'
+
+/** The store and the files of the two signers have their own rules. */
+const travelsByItself = /^(db_path$|signer\.|da\.tx_signer\.(keyring_dir|passphrase_file)$)/
 
 /** Those of a node with these files and this home. A relative path that the runbook describes lies in the home. */
 export function carriedPaths(
@@ -22,6 +25,12 @@ export function carriedPaths(
   const all: (readonly [key: string, base: string, written: string | undefined])[] = [
     ['da.tx_signer.keyring_dir', home, txSigner && `${txSigner.keyringDir}/keyring-${txSigner.backend}`],
     [signerPassphraseKey, txSigner ? workingDirectory(node.unit) : '', txSigner?.passphraseFile],
+    ...keysWhere(({ is }) => is === 'path')
+      .filter((key) => values.has(key) && !travelsByItself.test(key))
+      .map(
+        (key) =>
+          [key, known.get(key)?.isInHome ? home : workingDirectory(node.unit), values.get(key)] as const,
+      ),
     ...describedAs('path', settings).map((key) => [key, home, values.get(key)] as const),
   ]
   return all.flatMap(([key, base, written]) => (written ? { key, path: resolve('/', base, written) } : []))

@@ -28,11 +28,17 @@ export interface Setting {
   readonly members?: AmongMembers
   /** The node's default, for a setting that evha compares; '' when it is not given. */
   readonly absent?: string
+  /** A rehearsal has its own value of this plain setting. It takes no setting of another kind from production. */
+  readonly staging?: 'own'
+  /** This path is a directory, relative to the home. Any other is a file with a secret, relative to the working directory. */
+  readonly isInHome?: true
+  /** A node runs without this endpoint. Every member must reach any other. */
+  readonly isOptional?: true
 }
 
 const table: Readonly<Record<string, Setting>> = {
   clear_cache: { type: 'switch', is: 'plain' },
-  db_path: { type: 'text', is: 'path' },
+  db_path: { type: 'text', is: 'path', isInHome: true },
   db_compactors: { type: 'signed', is: 'plain', members: 'mayDiffer' },
   db_value_threshold: { type: 'signed', is: 'plain', members: 'mayDiffer' },
   db_badger_options: { type: 'text', is: 'plain', members: 'mayDiffer' },
@@ -51,7 +57,7 @@ const table: Readonly<Record<string, Setting>> = {
   'raft.snapshot_threshold': { type: 'whole', is: 'evha', members: 'mayDiffer' },
   'raft.trailing_logs': { type: 'whole', is: 'evha', members: 'mayDiffer' },
 
-  'node.aggregator': { type: 'switch', is: 'plain' },
+  'node.aggregator': { type: 'switch', is: 'plain', staging: 'own' },
   'node.based_sequencer': { type: 'switch', is: 'plain', members: 'mustAgree', absent: 'false' },
   'node.light': { type: 'switch', is: 'plain' },
   'node.promotable': { type: 'switch', is: 'plain' },
@@ -66,12 +72,12 @@ const table: Readonly<Record<string, Setting>> = {
 
   'da.address': { type: 'text', is: 'endpoint' },
   'da.auth_token': { type: 'text', is: 'secret' },
-  'da.namespace': { type: 'text', is: 'plain', members: 'mustAgree' },
-  'da.data_namespace': { type: 'text', is: 'plain', members: 'mustAgree' },
-  'da.forced_inclusion_namespace': { type: 'text', is: 'plain', members: 'mustAgree' },
-  'da.signing_addresses': { type: 'list', is: 'plain' },
-  'da.submit_options': { type: 'text', is: 'plain' },
-  'da.start_height': { type: 'whole', is: 'plain' },
+  'da.namespace': { type: 'text', is: 'plain', members: 'mustAgree', staging: 'own' },
+  'da.data_namespace': { type: 'text', is: 'plain', members: 'mustAgree', staging: 'own' },
+  'da.forced_inclusion_namespace': { type: 'text', is: 'plain', members: 'mustAgree', staging: 'own' },
+  'da.signing_addresses': { type: 'list', is: 'plain', staging: 'own' },
+  'da.submit_options': { type: 'text', is: 'plain', staging: 'own' },
+  'da.start_height': { type: 'whole', is: 'plain', staging: 'own' },
   'da.block_time': { type: 'duration', is: 'plain' },
   'da.request_timeout': { type: 'duration', is: 'plain' },
   'da.mempool_ttl': { type: 'whole', is: 'plain' },
@@ -80,57 +86,62 @@ const table: Readonly<Record<string, Setting>> = {
   'da.batch_size_threshold': { type: 'fraction', is: 'plain' },
   'da.batch_max_delay': { type: 'duration', is: 'plain' },
   'da.batch_min_items': { type: 'whole', is: 'plain' },
-  'da.tx_signer.enabled': { type: 'switch', is: 'plain' },
+  'da.tx_signer.enabled': { type: 'switch', is: 'plain', staging: 'own' },
   'da.tx_signer.grpc_address': { type: 'text', is: 'endpoint' },
   'da.tx_signer.grpc_auth_token': { type: 'text', is: 'secret' },
-  'da.tx_signer.grpc_tls': { type: 'switch', is: 'plain' },
-  'da.tx_signer.key_name': { type: 'text', is: 'plain' },
-  'da.tx_signer.keyring_backend': { type: 'text', is: 'plain' },
-  'da.tx_signer.keyring_dir': { type: 'text', is: 'path' },
+  'da.tx_signer.grpc_tls': { type: 'switch', is: 'plain', staging: 'own' },
+  'da.tx_signer.key_name': { type: 'text', is: 'plain', staging: 'own' },
+  'da.tx_signer.keyring_backend': { type: 'text', is: 'plain', staging: 'own' },
+  'da.tx_signer.keyring_dir': { type: 'text', is: 'path', isInHome: true },
   'da.tx_signer.passphrase_file': { type: 'text', is: 'path' },
 
   'p2p.listen_address': { type: 'text', is: 'evha' },
   'p2p.peers': { type: 'text', is: 'evha' },
   'p2p.announce_addresses': { type: 'text', is: 'ownAddress' },
-  'p2p.allowed_peers': { type: 'text', is: 'plain' },
-  'p2p.blocked_peers': { type: 'text', is: 'plain' },
-  'p2p.disable_connection_gater': { type: 'switch', is: 'plain' },
+  'p2p.allowed_peers': { type: 'text', is: 'plain', staging: 'own' },
+  'p2p.blocked_peers': { type: 'text', is: 'plain', staging: 'own' },
+  'p2p.disable_connection_gater': { type: 'switch', is: 'plain', staging: 'own' },
 
   'rpc.address': { type: 'text', is: 'evha' },
   'rpc.enable_da_visualization': { type: 'switch', is: 'plain' },
 
-  'signer.signer_type': { type: 'text', is: 'plain' },
+  'signer.signer_type': { type: 'text', is: 'plain', staging: 'own' },
   'signer.signer_path': { type: 'text', is: 'evha' },
   'signer.passphrase_file': { type: 'text', is: 'path' },
-  'signer.kms.provider': { type: 'text', is: 'plain' },
-  'signer.kms.aws.key_id': { type: 'text', is: 'plain' },
-  'signer.kms.aws.region': { type: 'text', is: 'plain' },
-  'signer.kms.aws.profile': { type: 'text', is: 'plain' },
-  'signer.kms.aws.timeout': { type: 'duration', is: 'plain' },
-  'signer.kms.aws.max_retries': { type: 'signed', is: 'plain' },
-  'signer.kms.gcp.key_name': { type: 'text', is: 'plain' },
+  'signer.kms.provider': { type: 'text', is: 'plain', staging: 'own' },
+  'signer.kms.aws.key_id': { type: 'text', is: 'plain', staging: 'own' },
+  'signer.kms.aws.region': { type: 'text', is: 'plain', staging: 'own' },
+  'signer.kms.aws.profile': { type: 'text', is: 'plain', staging: 'own' },
+  'signer.kms.aws.timeout': { type: 'duration', is: 'plain', staging: 'own' },
+  'signer.kms.aws.max_retries': { type: 'signed', is: 'plain', staging: 'own' },
+  'signer.kms.gcp.key_name': { type: 'text', is: 'plain', staging: 'own' },
   'signer.kms.gcp.credentials_file': { type: 'text', is: 'path' },
-  'signer.kms.gcp.timeout': { type: 'duration', is: 'plain' },
-  'signer.kms.gcp.max_retries': { type: 'signed', is: 'plain' },
+  'signer.kms.gcp.timeout': { type: 'duration', is: 'plain', staging: 'own' },
+  'signer.kms.gcp.max_retries': { type: 'signed', is: 'plain', staging: 'own' },
 
   'pruning.pruning_mode': { type: 'text', is: 'plain', members: 'mayDiffer' },
   'pruning.pruning_keep_recent': { type: 'whole', is: 'plain', members: 'mayDiffer' },
   'pruning.pruning_interval': { type: 'duration', is: 'plain', members: 'mayDiffer' },
 
   'log.level': { type: 'text', is: 'plain', members: 'mayDiffer' },
-  'log.format': { type: 'text', is: 'plain', members: 'mayDiffer' },
+  'log.format': { type: 'text', is: 'plain', members: 'mayDiffer', staging: 'own' },
   'log.trace': { type: 'switch', is: 'plain', members: 'mayDiffer' },
 
-  'instrumentation.namespace': { type: 'text', is: 'plain' },
-  'instrumentation.prometheus': { type: 'switch', is: 'plain', members: 'mayDiffer' },
+  'instrumentation.namespace': { type: 'text', is: 'plain', staging: 'own' },
+  'instrumentation.prometheus': { type: 'switch', is: 'plain', members: 'mayDiffer', staging: 'own' },
   'instrumentation.prometheus_listen_addr': { type: 'text', is: 'ownAddress' },
-  'instrumentation.max_open_connections': { type: 'signed', is: 'plain', members: 'mayDiffer' },
-  'instrumentation.pprof': { type: 'switch', is: 'plain', members: 'mayDiffer' },
+  'instrumentation.max_open_connections': {
+    type: 'signed',
+    is: 'plain',
+    members: 'mayDiffer',
+    staging: 'own',
+  },
+  'instrumentation.pprof': { type: 'switch', is: 'plain', members: 'mayDiffer', staging: 'own' },
   'instrumentation.pprof_listen_addr': { type: 'text', is: 'ownAddress' },
-  'instrumentation.tracing': { type: 'switch', is: 'plain' },
-  'instrumentation.tracing_endpoint': { type: 'text', is: 'endpoint' },
-  'instrumentation.tracing_service_name': { type: 'text', is: 'plain' },
-  'instrumentation.tracing_sample_rate': { type: 'fraction', is: 'plain' },
+  'instrumentation.tracing': { type: 'switch', is: 'plain', staging: 'own' },
+  'instrumentation.tracing_endpoint': { type: 'text', is: 'endpoint', isOptional: true },
+  'instrumentation.tracing_service_name': { type: 'text', is: 'plain', staging: 'own' },
+  'instrumentation.tracing_sample_rate': { type: 'fraction', is: 'plain', staging: 'own' },
 }
 
 /** The settings that evha knows, by dotted key. */
@@ -139,6 +150,14 @@ export const settings: ReadonlyMap<string, Setting> = new Map(Object.entries(tab
 /** The keys of the settings that `fits` chooses, in the table's order. */
 export const keysWhere = (fits: (setting: Setting) => boolean): string[] =>
   [...settings].flatMap(([key, setting]) => (fits(setting) ? key : []))
+
+/** The key of the setting that a flag names, with or without its dashes; '' for a flag of the application. */
+export const keyOfFlag = (flag: string): string => /^-{0,2}(?:evnode|rollkit)\.(.+)/.exec(flag)?.[1] ?? ''
+
+export const isSecretFile = ({ is, isInHome }: Partial<Setting> = {}): boolean => is === 'path' && !isInHome
+
+export const isNeededEndpoint = ({ is, isOptional }: Partial<Setting> = {}): boolean =>
+  is === 'endpoint' && !isOptional
 
 /** A setting that evha does not know may be a secret too. */
 export const mayBeSecret = (key: string): boolean => (settings.get(key)?.is ?? 'secret') === 'secret'

@@ -1,3 +1,5 @@
+import { portOf } from '../config/listeners.ts'
+import { settings } from '../config/settings.ts'
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
 import { daStartEnvironment, daStartFlag, daStartWord } from './da-start.ts'
 import { execQuote } from './exec-start.ts'
@@ -39,7 +41,7 @@ const withoutFinality = { 'evnode.da.block_time': '480h' }
 
 /** Parts of the sequencer's command line that a full node must not have: it signs nothing, and needs its own ports. */
 const dropped =
-  /^(raft\..+|signer\..+|instrumentation\..+|p2p\.listen_address|p2p\.peers|rpc\.address|db_path|clear_cache|node\.(aggregator|promotable|based_sequencer|catchup_timeout|light))$/
+  /^(raft\..+|signer\..+|instrumentation\..+|db_path|clear_cache|node\.(aggregator|promotable|based_sequencer|catchup_timeout|light))$/
 const droppedFlags = ['home', 'kv-endpoint', 'force-inclusion-server', 'solo-sequencer']
 
 /** Commands besides the node itself, which may use the sequencer's own places, and settings that enable a unit. */
@@ -132,8 +134,12 @@ const ownFlags = ({
   'evnode.rpc.address': rpcAddress,
 })
 
-const isKept = ({ name, key }: NodeFlag, replaced: Readonly<Record<string, string>>) =>
-  !droppedFlags.includes(name) && replaced[name] === undefined && (key === undefined || !dropped.test(key))
+function isKept({ name, key = '', value }: NodeFlag, replaced: Readonly<Record<string, string>>): boolean {
+  const { is } = settings.get(key) ?? {}
+  const isSequencers =
+    is === 'evha' || (is === 'ownAddress' && portOf(value) !== undefined) || dropped.test(key)
+  return !isSequencers && !droppedFlags.includes(name) && replaced[name] === undefined
+}
 
 function withoutOthers(text: string): string {
   return unitEntries(withoutReplaced(text))

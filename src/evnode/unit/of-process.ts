@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import { keyOfFlag, settings } from '../config/settings.ts'
 import { execQuote } from './exec-start.ts'
 import { homeOfStart } from './node-command.ts'
 
@@ -53,18 +54,19 @@ WantedBy=multi-user.target
 `
 }
 
-const namesPath = /^--?(home|.*[._-](file|dir|path))$/
+/** Whether a flag names a path that begins at the working directory. For a flag that the table lacks its name decides. */
+function namesPath(flag: string): boolean {
+  const { is = 'evha', isInHome } = settings.get(keyOfFlag(flag)) ?? {}
+  return is === 'evha' ? /^--?(home|.*[._-](file|dir|path))$/.test(flag) : is === 'path' && !isInHome
+}
 
 /**
  * The arguments of a running node that mean the same in any directory and for any user. `words` follow its program;
  * `home` is the one that it uses.
  */
 export function absoluteWords(words: readonly string[], workingDirectory: string, home: string): string[] {
-  // The database's path is relative to the home.
   const value = (flag: string, written: string) =>
-    namesPath.test(flag) && !flag.endsWith('db_path') && written !== ''
-      ? posix.resolve(workingDirectory, written)
-      : written
+    namesPath(flag) && written !== '' ? posix.resolve(workingDirectory, written) : written
   const absolute = words.map((word, at) => {
     const [, flag, written = ''] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? []
     if (flag !== undefined) return `${flag}=${value(flag, written)}`

@@ -2,7 +2,7 @@
 
 import { hostPort } from '../../base/host-port.ts'
 import { namesListener, portOf } from '../config/listeners.ts'
-import { mayBeSecret } from '../config/settings.ts'
+import { settings } from '../config/settings.ts'
 import { execQuote } from './exec-start.ts'
 import type { Unit } from './file.ts'
 import { unitValue } from './file.ts'
@@ -10,8 +10,12 @@ import type { NodeFlag } from './node-command.ts'
 import { nodeCommand } from './node-command.ts'
 
 /** The rehearsal has its own chain, key, DA, peers and client. */
-const ownFlags =
-  /^(home|evm\..+|evnode\.(db_path|log\.format|node\.aggregator|(signer|raft|p2p|instrumentation)\..+|rpc\.address|da\.(?!block_time|batch|max_submit|mempool|request_timeout).+))$/
+function isOwn({ name, key }: NodeFlag): boolean {
+  if (key === undefined) return name === 'home' || name.startsWith('evm.')
+  const { is = 'plain', staging } = settings.get(key) ?? {}
+  return is !== 'plain' || staging === 'own'
+}
+
 const ownSettings = /^(ExecStart|User|Type|NotifyAccess|KillMode|ReadWritePaths|WorkingDirectory)$/
 /** Settings that name no file, unit, group, network or command of production's host. */
 const portable =
@@ -23,12 +27,12 @@ export const isHarmlessVariable = (variable: string): boolean =>
     variable,
   )
 
-/** A number, a duration, a switch or a word of the node's own settings. */
-const isPlain = ({ name, key, value, secret }: NodeFlag) =>
-  secret === undefined &&
-  (key === undefined || !mayBeSecret(key)) &&
-  !/pass|secret|token|key|jwt|auth|\bport\b/i.test(name) &&
-  (key === undefined ? /^(true|false|\d{1,12}(\.\d+)?[a-zA-Z]{0,3})$/ : /^[\w.-]*$/).test(value)
+/** A word of a plain setting. The table lacks the application's flags, so of those only a number, a duration or a switch. */
+const isPlain = ({ name, key, value }: NodeFlag) =>
+  key === undefined
+    ? !/pass|secret|token|key|jwt|auth|\bport\b/i.test(name) &&
+      /^(true|false|\d{1,12}(\.\d+)?[a-zA-Z]{0,3})$/.test(value)
+    : settings.get(key)?.is === 'plain' && /^[\w.-]*$/.test(value)
 
 export interface Rehearsable {
   readonly user: string
@@ -42,7 +46,7 @@ export interface Rehearsable {
 }
 
 export function rehearsable(unit: Unit): Rehearsable {
-  const flags = nodeCommand(unit).flags.filter(({ name }) => !ownFlags.test(name))
+  const flags = nodeCommand(unit).flags.filter((flag) => !isOwn(flag))
   const listening = flags.filter(({ name, value }) => namesListener(name) && portOf(value) !== undefined)
   const entries = unit.entries.filter(
     ({ section, key }) => section === 'Service' && key !== '' && !ownSettings.test(key),

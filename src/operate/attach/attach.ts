@@ -1,6 +1,7 @@
 import { blocked } from '../../base/errors.ts'
 import { type HostView, type SeenFromHost, seenFromHost } from '../../evnode/compose/seen-from-host.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
+import { configValues } from '../../evnode/config/text.ts'
 import { withVariablesAsFlags } from '../../evnode/config/variables.ts'
 import { type Container, homeIn, InNoVolume, type KeptSettings, mountOf } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
@@ -164,12 +165,14 @@ function viewOf(
   text: string,
 ): HostView {
   const value = labelledLines(text)
+  const configText = Buffer.from(value('config'), 'base64').toString('utf8')
   const listening = value('busy').split(' ')
   return {
     ...held,
     others: containersIn(listed),
     secrets: secretsOf(name),
-    config: configOf(held.container, Buffer.from(value('config'), 'base64').toString('utf8')),
+    config: configOf(held.container, configText),
+    inFile: configValues(`${configText}\n`),
     address: at.address?.ip ?? '127.0.0.1',
     busy: [...declaredIn(listed), ...listening.map((port) => Number.parseInt(port, 16))],
   }
