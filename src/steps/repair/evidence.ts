@@ -1,14 +1,17 @@
 import { blocked } from '../../base/errors.ts'
 import { queuedTransactions } from '../../chain/queue.ts'
+import { tryPresentFiles } from '../../check/preflight/starts/untried.ts'
 import { findCluster } from '../../cluster/found.ts'
 import { copiedImageRows } from '../../cluster/member/install-container.ts'
 import { probeMember } from '../../cluster/members.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
+import { compareStartFiles } from '../../host/guard/lost-start-files.ts'
 import { inspectResources } from '../../host/inspect.ts'
 import { raftMembers } from '../../host/members.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { boundDigest } from '../../step-kit/approval-digest.ts'
-import { done, fact, readsOnly, type Step } from '../../step-kit/step.ts'
+import { orNull } from '../../step-kit/run-command.ts'
+import { done, fact, type Step } from '../../step-kit/step.ts'
 import { clientKeptAt, clientPlace } from './client-aside.ts'
 import { type ClientNeed, replayText } from './client-diagnosis.ts'
 import { examine, replayMsIn } from './examine.ts'
@@ -38,9 +41,18 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
   name: 'weighRepair',
   plan: (context) => [
     `inspect ${askedOf(context).node} once more, and show what is wrong and how evha repairs it`,
+    'start it on trial if its files have changed since its start',
   ],
-  ...readsOnly,
-  verify: async (context) => {
+  // The trial may fail for the very damage that the repair mends, so the gate only quotes the error.
+  apply: async (context) => {
+    const refusal = await orNull(context, async () =>
+      (await changedFiles(context)).length === 0
+        ? null
+        : tryPresentFiles(context, memberOf(context), { isDamaged: true }),
+    )
+    return refusal === null ? {} : { refusal: refusal.why }
+  },
+  verify: async (context, measured) => {
     const member = memberOf(context)
     const { spec } = member
     const { leader, head } = await findCluster(withoutMember(context))
@@ -80,6 +92,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
           'the repair',
           `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `make ${found.user} the owner of those files; ` : ''}${getsPassphrase ? "copy another member's passphrase; " : ''}${does[cure]}`,
         ],
+        ...changedFilesRows(await changedFiles(context), measured?.refusal),
         ...clientRows({ ...next, donorRows }, replayMsIn(context)),
         ...(isBare ? await copiedImageRows(context, withoutMember(context).source) : []),
         ...copy,
@@ -88,6 +101,23 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
       ],
     })
   },
+}
+
+/** Those that have changed since the node's start, unless a trial start has passed with them. */
+const changedFiles = async (context: RepairContext) =>
+  (await compareStartFiles(context, memberOf(context))).changed.paths
+
+function changedFilesRows(
+  paths: readonly string[],
+  refusal: string | undefined,
+): (readonly [string, string])[] {
+  const result =
+    refusal === undefined
+      ? 'that is untried'
+      : `a trial start has failed: ${refusal}. Unless the repair mends that, correct or undo the change first`
+  return paths.length === 0
+    ? []
+    : [['its files', `${paths.join(', ')} changed after its start, and ${result}`]]
 }
 
 const sendsOn = 'evha sends on those that no block has, or else keeps them in a file'

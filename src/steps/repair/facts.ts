@@ -44,7 +44,11 @@ export interface RepairFacts extends CopyFacts {
   /** The cluster by the good members; user and passphrase file are from the member's own unit. */
   check: FoundCluster & CopyFacts['check'] & { readonly installedClient?: CopiedClient }
   /** `copyOn`: the node whose host has the data for its execution client. */
-  weighRepair: GateEvidence & Diagnosis & { readonly copyOn?: string }
+  weighRepair: GateEvidence &
+    Diagnosis & {
+      readonly copyOn?: string /** Why a trial start has failed with its changed files. */
+      readonly refusal?: string
+    }
   /** `lacks`: the smallest cure for its missing files. */
   holdMember: { readonly isHeld: boolean; readonly lacks: Cure }
   copyStore: {

@@ -1,9 +1,10 @@
 // Repairs without a diagnosis, and of a member that still runs.
 
 import { expect } from 'vitest'
+import { recording } from '../../remote/recording.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
-import { after, atStart } from './parts.ts'
+import { after, atStart, type Context, type Part } from './parts.ts'
 
 const home = '/var/lib/ev-node'
 const repair = (node: string) => `repair RUNBOOK ${node} ${confirm('repair')}`
@@ -89,4 +90,52 @@ day("a lost passphrase is copied only with the runbook's leave, and no node is s
   today.set('copy.passphrase', true)
   await today.expectExit(0, repair(leader))
   expect([today.host(leader).files.read(path ?? ''), today.invocationOn(leader)]).toEqual([had, invocation])
+})
+
+/** The simulated guard keeps no copies, so this says for it that evnode.yaml has changed, until a trial has passed. */
+function withChangedConfig(notes: string[]): Part {
+  const seeing = (context: Context): Context => ({
+    ...context,
+    nodes: context.nodes.map((host) => {
+      const run: typeof host.remote.run = (command, signal) => {
+        const prints = (stdout: string) => recording('', () => ({ stdout })).run(command)
+        if (/^look for .*\/good$/.test(command.says)) return prints('')
+        if (command.says.includes("the guard's copies"))
+          return prints(notes.includes('passed') ? '' : `untried ${home}/config/evnode.yaml`)
+        if (!command.says.startsWith('note the trial start')) return host.remote.run(command, signal)
+        notes.push(command.argv[4] ?? '')
+        return prints('')
+      }
+      return {
+        ...host,
+        remote: { ...recording(host.spec.name), send: host.remote.send.bind(host.remote), run },
+      }
+    }),
+  })
+  return (real) => ({
+    apply: (context) => real.apply(seeing(context)),
+    verify: (context, measured) => real.verify(seeing(context), measured),
+  })
+}
+
+day('the gate tries changed files and quotes the error, and the repair goes on', async (today) => {
+  await today.migrated()
+  const [sick = ''] = followers(today)
+  const notes: string[] = []
+  const parts = { weighRepair: withChangedConfig(notes) }
+  await today.runOnHost(sick, `rm ${home}/config/signer.json`)
+  const gateOfRepair = async () => {
+    const { said } = await today.expectExit(4, `repair RUNBOOK ${sick}`, parts)
+    await today.expectExit(0, `resume ${confirm('repair')}`, parts)
+    return said
+  }
+  const said = await gateOfRepair()
+  expect(said).toMatch(
+    /evnode.yaml changed after its start, and a trial start has failed: .*key file not found/,
+  )
+  // The damage has failed that trial, so `check` must not blame the change.
+  expect(new Set(notes)).toEqual(new Set(['begins']))
+  await today.runOnHost(sick, `systemctl stop ${unit}`)
+  expect(await gateOfRepair()).not.toContain('changed after its start')
+  expect(notes.at(-1)).toBe('passed')
 })

@@ -9,8 +9,15 @@ import { runOk } from '../../../step-kit/run-command.ts'
 import type { Host, StepContext } from '../../../step-kit/step.ts'
 import { otherAddresses, readFutureNode } from './needs.ts'
 
-/** Returns why the member could not start with its present files; null when it could. */
-export async function tryPresentFiles(context: StepContext, given: Host): Promise<WhyNot | null> {
+/**
+ * Returns why the member could not start with its present files; null when it could. The failure of a member that
+ * `isDamaged` may have another cause, so its files stay untried.
+ */
+export async function tryPresentFiles(
+  context: StepContext,
+  given: Host,
+  { isDamaged = false } = {},
+): Promise<WhyNot | null> {
   await runOk(context, given, noteTrial(given.spec, 'begins'))
   try {
     const node = await readFutureNode(context, given, {})
@@ -27,7 +34,7 @@ export async function tryPresentFiles(context: StepContext, given: Host): Promis
     rethrowIfStopped(thrown, context.signal)
     const why = thrown.message.replace(`${given.spec.name}: `, '')
     // A lost connection says nothing about the files.
-    if (thrown.kind !== 'unreachable' && thrown.kind !== 'timeout')
+    if (!isDamaged && thrown.kind !== 'unreachable' && thrown.kind !== 'timeout')
       await runOk(context, given, noteTrial(given.spec, 'failed', why))
     return new WhyNot(why)
   }
