@@ -357,7 +357,7 @@ export class Evha implements Watcher {
           maySubmit: () => asked(() => true as const),
           tip: () => asked(() => ({ network: '', timeMs: null })),
           account: () => asked(() => 'celestia1sim'),
-          balance: () => asked(() => 1e12),
+          balance: () => asked(() => sim.daBalance),
           blobs: () => asked(() => []),
           headerBlobs: (height) => asked(() => sim.chain.blobsAt(height)),
         }

@@ -74,6 +74,7 @@ export class Sim {
   daRefusesLogin = false
   /** A proxy before DA answers a larger POST with 413. */
   daPostMax = Infinity
+  daBalance = 1e12
   daHasWebSockets: (host: string) => boolean = () => true
   /** What evha has sent in padded reads. */
   daPaddedBytes = 0

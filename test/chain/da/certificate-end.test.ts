@@ -4,9 +4,12 @@ import { createServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { dayMs } from '../../../src/base/time-words.ts'
 import { ownFindings } from '../../../src/chain/da/access.ts'
+import { askDa } from '../../../src/chain/da/answers.ts'
 import { certificateEndsMs } from '../../../src/chain/da/certificate-end.ts'
 import { certificateFindings } from '../../../src/chain/da/outlook.ts'
+import type { DaContext } from '../../../src/chain/da/route.ts'
 import { known } from '../../../src/check/measured.ts'
+import { readConfig } from '../../../src/evnode/config/config.ts'
 import type { CommonContext, Host } from '../../../src/step-kit/step.ts'
 import { snapshotWith } from '../../check/snapshot.ts'
 import { selfSigned } from '../../self-signed.ts'
@@ -22,6 +25,13 @@ test('the end of a certificate is read from the handshake, whoever has signed it
     Date.parse('2049-12-31T23:59:59Z'),
   )
   expect(await certificateEndsMs(context, host, `http://127.0.0.1:${port}`)).toBeNull()
+
+  const untrusted = async () => ({ kind: 'closed', why: 'certificate has expired' })
+  const da = () => new Proxy({}, { get: () => untrusted })
+  const route = { ...readConfig(''), daAddress: `https://127.0.0.1:${port}` }
+  expect(await askDa({ ...context, now: () => 0, da } as unknown as DaContext, host, route)).toMatchObject({
+    certificateEndsMs: Date.parse('2049-12-31T23:59:59Z'),
+  })
 })
 
 test.each([

@@ -61,3 +61,12 @@ day("a replacement gives the runbook's DA to the members that stay", { hosts: 5 
   await today.expectExit(0, `replace RUNBOOK ${confirm('replace')}`)
   expect([2, 3, 4].map((k) => addressOn(today, k))).toEqual([next, next, next])
 })
+
+day("check takes the runway of DA's funds from what was spent since the last check", async (today) => {
+  await today.migrated()
+  const low = async () => (await today.check(0)).findings.filter(({ id }) => id === 'da-funds-low')
+  expect(await low()).toEqual([])
+  await today.wait(660_000)
+  today.sim.daBalance *= 0.99
+  expect((await low())[0]?.what).toContain('has funds for about')
+})

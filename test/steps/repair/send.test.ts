@@ -1,28 +1,54 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { type AddressInfo, connect } from 'node:net'
+import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import type { Host, NodesContext } from '../../../src/step-kit/step.ts'
-import { wayToSend } from '../../../src/steps/repair/queue/send.ts'
+import { queueLeft, sendQueueOn } from '../../../src/steps/repair/queue/old-queue.ts'
+import type { RepairContext } from '../../../src/steps/repair/sides.ts'
+import { shimmedHost } from '../../evm/shimmed-host.ts'
 
-test('a transaction that is no UTF-8 text reaches the application with its own bytes', async () => {
-  const got: Buffer[] = []
+test('a repair sends on what no block has, once, and with its own bytes', async () => {
+  const [sealed, waiting] = ['6b3d31', '6b3dff00c328'].map((hex) =>
+    Buffer.from(hex, 'hex').toString('base64'),
+  )
+  /** Each request becomes a block. */
+  const blocks = [sealed]
   const server = createServer(async (request, response) => {
-    got.push(await buffer(request))
+    blocks.push((await buffer(request)).toString('base64'))
     response.end()
   }).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  const remote = { tunnel: async () => connect(port, '127.0.0.1') }
-  const host = { spec: { name: 'node-1', db: 'testapp' }, remote } as unknown as Host
+  const { host, put } = shimmedHost()
+  put({
+    'bin/systemctl':
+      '#!/bin/sh\necho LoadState=loaded; echo ActiveState=active; echo SubState=running; echo MainPID=9\n',
+    'evha/old/queue-r': `{"from":1}\n${sealed}\n${waiting}\n`,
+  })
+  const ok = <T>(value: T) => ({ kind: 'ok', value })
+  let nowMs = 0
   const context = {
-    runbook: { traffic: { route: { proxies: ['node-1'], listen: { host: '', port } } } },
-    nodes: [host],
+    run: 'r',
+    asked: { node: host.spec.name, without: [] },
+    facts: { check: { blockTimeMs: 1 } },
+    runbook: { traffic: { route: { proxies: [host.spec.name], listen: { host: '', port } } } },
+    nodes: [{ ...host, spec: { ...host.spec, db: 'testapp' } }],
     others: [],
-  } as unknown as NodesContext
-  const transaction = Buffer.from('6b3dff00c328', 'hex')
-  await wayToSend(context, host, null)?.(transaction)
-  expect(got).toEqual([transaction])
+    rpc: () => ({
+      raftNode: async () => ok({ isLeader: true }),
+      state: async () => ok({ lastBlockHeight: blocks.length }),
+      transactions: async (heights: number[]) => heights.map((height) => ok([blocks[height - 1]])),
+    }),
+    signal: new AbortController().signal,
+    tell: () => undefined,
+    now: () => nowMs,
+    sleep: async (ms: number) => {
+      nowMs += ms
+    },
+  } as unknown as RepairContext
+  await sendQueueOn(context)
+  await sendQueueOn(context)
+  expect(blocks).toEqual([sealed, waiting])
+  expect(await queueLeft(context)).toEqual([])
 })
