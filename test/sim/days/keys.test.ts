@@ -107,8 +107,14 @@ for (const workstation of ['the same', 'another'])
     { hosts: 5 },
     async (today) => {
       await removesThird(today)
+      // The guard and a gate's trial keep such copies in memory.
+      for (const dir of ['guard/good', 'tried'].map((one) => `${today.host('node-3').spec.paths.run}/${one}`))
+        await today.runOnHost('node-3', `mkdir -p ${dir}; cp ${passphrase} ${dir}/passphrase`)
       if (workstation === 'another') today.movesOn()
-      await today.expectExit(0, replace)
+      expect((await today.expectExit(4, 'replace RUNBOOK')).said).toMatch(
+        /stay node-1, node-2; node-\d leads.* leave node-3.*deletes its copies of the chain's key/,
+      )
+      await today.expectExit(0, `resume ${confirm('replace')}`)
       expect(secretsOn(today, 'node-3')).toEqual([])
       expect((await today.on('node-3', `systemctl start ${unit}`)).code).toBe(1)
       expect((await today.check(0)).findings.map(({ id }) => id)).not.toContain('former-member-has-key')

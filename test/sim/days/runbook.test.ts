@@ -198,3 +198,12 @@ day(
     expect(today.writer).toBe('node-2')
   },
 )
+
+day('check --fix notes no proxy of an outdated runbook on the members', { hosts: 5 }, async (today) => {
+  today.names(1, 2, 3)
+  await today.migrated()
+  today.names(1, 2, 4)
+  today.set('traffic', { port: 9090, proxies: [{ name: 'node-5', ssh: 'root@10.0.0.5' }] })
+  await today.expectExit(3, 'check RUNBOOK --fix --yes')
+  expect(today.host('node-1').files.exists('/var/lib/evha/proxies/node-5')).toBe(false)
+})

@@ -152,8 +152,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
 
   test("no WebSocket opens unless the operator has chosen that, because its tags are the client's", async () => {
     const { url } = await clusterAt(5)
-    const [error] = await once(new WebSocket(url.replace('http', 'ws')), 'error')
-    expect(String(error)).toContain('403')
+    await expect(once(new WebSocket(url.replace('http', 'ws')), 'open')).rejects.toThrow('403')
   })
 
   test('a call that also asks for another protocol is a call like any other', async () => {
