@@ -227,7 +227,7 @@ day('--confirm rollback alone does not approve a rollback that leaves finality s
   await today.expectExit(5, `rollback ${confirm('rollback', 'finality')}`, { weighRollback: stuck })
 })
 
-day('the rollback of a dead cluster needs --confirm finality, and prints that line', async (today) => {
+day('the rollback of a dead cluster needs --confirm finality, and its gate says so', async (today) => {
   await today.migrated('at the finish gate')
   await today.wait(15_000)
   for (const name of ['node-3', 'node-2', 'node-1']) await today.runOnHost(name, `systemctl stop ${unit}`)
@@ -237,11 +237,10 @@ day('the rollback of a dead cluster needs --confirm finality, and prints that li
       return real.verify(context, measured)
     },
   })
-  const line = /type `(evha rollback [^`]+)`/
-  const [, printed = ''] =
-    line.exec((await today.expectExit(4, rollback, { weighRollback: measuresStores })).said) ?? []
-  expect(line.exec((await today.expectExit(4, 'rollback')).said)?.[1]).toBe(printed)
-  await today.expectExit(5, printed)
+  const { said } = await today.expectExit(4, rollback, { weighRollback: measuresStores })
+  expect(said).toContain(`only together with ${confirm('finality')}`)
+  expect((await today.expectExit(4, 'rollback')).said).toContain(`a script adds ${confirm('finality')}`)
+  await today.expectExit(5, `${rollback} ${confirm('finality')}`)
   expect(await today.nextBlock()).toBe('node-1 alone')
 })
 

@@ -70,7 +70,7 @@ export async function weighFinality(
   da: DaRead | null,
   stoppedAt: number,
 ): Promise<Risky & { readonly rows: GateEvidence['evidence'] }> {
-  const { facts, nodes, source, run, runbook } = context
+  const { facts, nodes, source, runbook } = context
   // The cluster has submitted nothing, and the sequencer has saved its own submissions.
   if (da !== null && da.highest <= (facts.stopSource?.height ?? da.highest)) return { rows: [] }
   const leader = await leaderAmong(context, nodes)
@@ -87,11 +87,10 @@ export async function weighFinality(
   const risk = `may stop for good on ${name}: ${who} seen all submitted blocks on DA`
   // With --confirm no gate is printed.
   context.tell(`finality ${risk}`)
-  const accepts = `\`evha rollback ${run} --confirm rollback=${runbook.chain} --confirm finality=${runbook.chain}\``
   return {
     risk: {
       name: 'finality',
-      says: `finality may stop for good. \`evha recover\` avoids that; to accept it, type ${accepts}`,
+      says: 'finality may stop for good; `evha recover` avoids that',
     },
     rows: [
       [leader === undefined ? 'finality' : 'stuck finality', risk],
@@ -99,7 +98,10 @@ export async function weighFinality(
         'to keep it',
         `do not approve, and type \`evha recover RUNBOOK\`. It lets ${name} read DA before it continues alone`,
       ],
-      ['to accept it', `approve at a terminal, or type ${accepts}`],
+      [
+        'to accept it',
+        `approve at a terminal; a script adds --confirm finality=${runbook.chain} to its --confirm rollback`,
+      ],
     ],
   }
 }
