@@ -55,6 +55,8 @@ export function withChangedSettings(stage: Stage<Hosts>): void {
       expect(await aboutFiles(hosts)).toMatchObject([
         { level: 'blocks', host: member, evidence: expect.stringContaining('invalid pruning mode') },
       ])
+      const good = await runOnHost(hosts, member, `cat ${await hasCopy()}`)
+      expect(good.stdout, "the guard's copy").not.toContain('pruning_mode: enabled')
       const { said } = await expectExit(hosts, 3, `drill RUNBOOK --node ${member}`, 'drill')
       expect(said).toContain('invalid pruning mode')
       await hosts.evha('abort')

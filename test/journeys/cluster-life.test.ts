@@ -12,7 +12,7 @@ import { signer } from '../hosts/fixes/acts.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf } from '../hosts/hosts.ts'
 import { leaving } from '../hosts/leaving.ts'
-import { withSpelledSettings } from '../hosts/spelled-settings.ts'
+import { intake, withSpelledSettings } from '../hosts/spelled-settings.ts'
 import { withTxSigner } from '../hosts/tx-signer.ts'
 import { withoutRunbook } from '../hosts/without-runbook.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -43,7 +43,7 @@ const setUps = {
   'tx-signer': onHosts(3, { slowDa: {} }),
   'tx-signer-compose': onHosts(3, { compose: true }),
   settings: onHosts(3, {}),
-  spelled: onHosts(3, {}),
+  spelled: onHosts(5, { intake }),
   leaving: onHosts(5, { intake: '127.0.0.1:9090' }),
 }
 
