@@ -61,12 +61,20 @@ async function signsInCompose(hosts: Hosts): Promise<void> {
   }).map(([key, value]) => `da.tx_signer.${key}: ${value}\n`)
   const lays = `set -e; cd ${inside}; mkdir -p ring/keyring-file da; echo ${passphrase} > da/passphrase.txt
     echo ${passphrase} > ring/keyring-file/payer.info; chmod 600 da/* ring/*/*; cat >> config/evnode.yaml`
+  // The shell of the image's entrypoint would drop a variable with a dot.
+  const direct = `entrypoint: [testapp, start, --home=${inside}, ${[
+    'node.aggregator=true',
+    'node.block_time=1s',
+    'da.address=http://local-da:7980',
+    'da.namespace=hosts-namespace',
+    `signer.passphrase_file=${inside}/passphrase.txt`,
+  ].map((flag) => `"--evnode.${flag}"`)}]`
   await runOnHost(
     hosts,
     'node-1',
     `set -e; cd ${stack.folder}; docker compose exec -T ${stack.service} sh -c '${lays}'
      sed -i 's/ level: .*/ level: error/' $(docker volume inspect -f '{{.Mountpoint}}' evolve_node-data)/config/evnode.yaml
-     sed -i '/BLOCK_TIME:/a\\      testapp_LOG.LEVEL: info\\n      testapp_LOG.FORMAT: json' docker-compose.yml
+     sed -i -e 's|command: start|${direct}|' -e '/BLOCK_TIME:/a\\      testapp_LOG.LEVEL: info\\n      testapp_LOG.FORMAT: json' docker-compose.yml
      docker compose up -d -t 20 ${stack.service}`,
     settings.join(''),
   )
