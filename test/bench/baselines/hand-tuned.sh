@@ -60,8 +60,8 @@ end_sequencer='run=$(systemctl show ev-node --property=InvocationID --value) && 
   systemctl stop ev-node
 }'
 
-# The node's log from its start on: nobody waits longer than it has to.
-await() { on "$1" "timeout 60 sh -c 'journalctl -q -f -n 200 -u ev-node --since -30s | grep -q -m 1 -E \"$2\"'"; }
+# Polls the node's log from its start on: nobody waits longer than it has to.
+await() { on "$1" "timeout 60 sh -c 'until journalctl -q -n 200 -u ev-node --since -30s | grep -q -E \"$2\"; do sleep 0.02; done'"; }
 
 case ${1:-} in
   prepare)
