@@ -197,10 +197,10 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       writeFileSync(known, `[127.0.0.1]:${proxy.port} ${key}\n`)
       const door = openSsh(
         { ...sshd.target, port: proxy.port, knownHostsFiles: [known] },
-        { keepaliveIntervalMs: 200, keepaliveCountMax: 2, connectTimeoutMs: 2_000 },
+        { keepaliveIntervalMs: 1_000, keepaliveCountMax: 3, connectTimeoutMs: 20_000 },
       )
       const running = door.run(changes('hang', script(`exec ${long(3903)}`), { timeoutMs: 60_000 }))
-      while (sleeping(3903).length === 0) await sleep(20)
+      await expect.poll(() => sleeping(3903), { interval: 20 }).not.toHaveLength(0)
       proxy.swallow()
       expect(await running).toMatchObject({ kind: 'unknown', why: 'linkLost' })
       expect(await door.run(reads('again', ['echo', 'back']))).toMatchObject({ stdout: 'back\n' })

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { reads, script } from '../../src/base/command.ts'
 import { runLocal } from '../../src/remote/local.ts'
@@ -36,7 +35,7 @@ test('a command that takes too long is killed with its children', async () => {
 test('an abort kills too', async () => {
   const stop = new AbortController()
   const running = runLocal(reads('linger', ['sleep', '3802']), stop.signal)
-  while (sleepers(3802).length === 0) await sleep(20)
+  await expect.poll(() => sleepers(3802), { interval: 20 }).not.toHaveLength(0)
   stop.abort()
   expect(await running).toMatchObject({ kind: 'unknown', why: 'aborted' })
   expect(sleepers(3802)).toEqual([])

@@ -30,7 +30,7 @@ test('a port without a listener is unreachable, and so is a silent one', async (
 test('a lost link is an unknown outcome, and the next command connects again', async () => {
   const { server, remote } = await host()
   const running = remote.run(changes('wait', ['sleep', '3571']))
-  while (sleepers(3571).length === 0) await sleep(20)
+  await expect.poll(() => sleepers(3571), { interval: 20 }).not.toHaveLength(0)
   server.cut()
   expect(await running).toMatchObject({
     kind: 'unknown',
@@ -54,7 +54,7 @@ test.each([
   )
   await remote.run(echo)
   const running = remote.run(changes('wait', ['sleep', '3572'], { timeoutMs: 60_000 }))
-  while (sleepers(3572).length === 0) await sleep(20)
+  await expect.poll(() => sleepers(3572), { interval: 20 }).not.toHaveLength(0)
   more(server)
   remote.login?.quiet(isUrgent)
   server.freeze()

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
 import { sleepers } from '../processes.ts'
@@ -20,7 +19,7 @@ test('an aborted command is killed; one that was aborted before its start never 
   const { server, remote } = await host()
   const stop = new AbortController()
   const running = remote.run(changes('linger', ['sleep', '3574']), stop.signal)
-  while (sleepers(3574).length === 0) await sleep(20)
+  await expect.poll(() => sleepers(3574), { interval: 20 }).not.toHaveLength(0)
   stop.abort()
   expect(await running).toMatchObject({ kind: 'unknown', why: 'aborted' })
   expect(sleepers(3574)).toEqual([])
