@@ -147,7 +147,8 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
   })
 
   stage('the lazy cluster is healthy, and stays lazy under another leader', async (hosts) => {
-    expect(await check(login.company)).toMatchObject({ state: 'healthy', blockers: [] })
+    const checked = await check(login.company)
+    expect(checked, JSON.stringify(checked.findings)).toMatchObject({ state: 'healthy', blockers: [] })
     const leader = await leaderOf(hosts)
     await runOnHost(hosts, leader, 'systemctl stop ev-node')
     const next = await leaderOf(hosts)
