@@ -19,7 +19,7 @@ const { values } = parseArgs({
 
 function oneOf<T extends string | number>(wish: string, possible: readonly T[]): T {
   const found = possible.find((one) => String(one) === wish)
-  if (found === undefined) throw new Error(`${wish} is none of ${possible.join(', ')}`)
+  if (found === undefined) throw new Error(`${wish} is not possible; choose from ${possible.join(', ')}`)
   return found
 }
 

@@ -46,7 +46,8 @@ export interface RepairFacts extends CopyFacts {
   /** `copyOn`: the node whose host has the data for its execution client. */
   weighRepair: GateEvidence &
     Diagnosis & {
-      readonly copyOn?: string /** Why a trial start has failed with its changed files. */
+      readonly copyOn?: string
+      /** Why a trial start has failed with its changed files. */
       readonly refusal?: string
     }
   /** `lacks`: the smallest cure for its missing files. */

@@ -6,7 +6,7 @@ import { finalityAtStop } from '../../../src/cluster/single/keep-finality.ts'
 import { type NodeAnswers, rankedBy } from '../../../src/cluster/single/ranking.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import type { MigrationContext } from '../../../src/steps/migrate/facts.ts'
-import { weighFinality } from '../../../src/steps/migrate/rollback/finality.ts'
+import { inspectFinality } from '../../../src/steps/migrate/rollback/finality.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 
@@ -119,7 +119,11 @@ test.each<[string, boolean, Partial<typeof usual>]>([
   ['no leader, and a member that has read DA', false, { leader: null, ofSource: 80 }],
   ['no leader, and no member that has read DA', true, { leader: null, ofSource: 80, ofOther: 80 }],
 ])('with %s the gate names another way back: %s', async (_, warns, changes) => {
-  const { rows, risk } = await weighFinality(cluster(changes).context, { from: 1, upTo: 9, highest: 100 }, 0)
+  const { rows, risk } = await inspectFinality(
+    cluster(changes).context,
+    { from: 1, upTo: 9, highest: 100 },
+    0,
+  )
   expect(risk?.name).toBe(warns ? 'finality' : undefined)
   expect(rows.join().includes('`evha recover RUNBOOK`')).toBe(warns)
 })

@@ -65,7 +65,7 @@ async function isKeptWithoutLeader(context: MigrationContext, stoppedAt: number)
 }
 
 /** The gate's rows, and the loss that a script must accept, when evha knows of no store that keeps finality. */
-export async function weighFinality(
+export async function inspectFinality(
   context: MigrationContext,
   da: DaRead | null,
   stoppedAt: number,

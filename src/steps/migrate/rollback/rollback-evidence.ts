@@ -13,7 +13,7 @@ import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
 import { membersOf } from '../members.ts'
-import { weighFinality } from './finality.ts'
+import { inspectFinality } from './finality.ts'
 import { askStoppedStores, inspectAhead, type Ready } from './ready.ts'
 import { editRows, proveRollback } from './rollback-starts.ts'
 
@@ -39,7 +39,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
     const { name } = context.source.spec
-    const { rows: finality, ...accepts } = await weighFinality(context, da, measured.stoppedAt ?? 0)
+    const { rows: finality, ...accepts } = await inspectFinality(context, da, measured.stoppedAt ?? 0)
     const heads = await Promise.all(
       context.nodes.map(async (host) => {
         const head = await orSilent(() => heightOf(context, host))
