@@ -7,6 +7,7 @@ import { followerOf, makesBlocks } from '../site/blocks.ts'
 import { expectExit, expectReport, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
 import { realNode, runOnHost } from '../site/site.ts'
 import { machine } from './figures.ts'
+import { keepReport } from './kept-reports.ts'
 import { type SizeName, sizeNames, sizes } from './store-sizes.ts'
 
 const { values } = parseArgs({
@@ -27,11 +28,12 @@ const say = (text: string) => process.stdout.write(`${text}\n`)
 const seconds = (ms: number) => (ms / 1_000).toFixed(1)
 
 /** The seconds of a command. With `--steps` it also prints those of its steps. */
-async function timed(command: () => Promise<Report | null>): Promise<string> {
+async function timed(hosts: Hosts, command: () => Promise<Report | null>): Promise<string> {
   const beganMs = Date.now()
   const report = await command()
   const whole = seconds(Date.now() - beganMs)
   if (report === null) return whole
+  keepReport(hosts, report)
   const steps = report.steps.filter(({ startedAt }) => Date.parse(startedAt) >= beganMs)
   if (values.steps)
     process.stderr.write(
@@ -45,15 +47,15 @@ async function life(hosts: Hosts, size: SizeName): Promise<string[]> {
   await runOnHost(hosts, 'node-1', 'sync')
   await makesBlocks(hosts, 'node-1')
   const check = () => expectExit(hosts, 0, 'check RUNBOOK').then(() => null)
-  const checkBefore = await timed(check)
-  const migration = await timed(() => migrates(hosts, 'migrate RUNBOOK', toFinishGate))
-  const rollback = await timed(() => goesAlone(hosts, 'rollback', 'rollback'))
+  const checkBefore = await timed(hosts, check)
+  const migration = await timed(hosts, () => migrates(hosts, 'migrate RUNBOOK', toFinishGate))
+  const rollback = await timed(hosts, () => goesAlone(hosts, 'rollback', 'rollback'))
   await migrates(hosts)
-  const checkAfter = await timed(check)
-  const restart = await timed(() => expectReport(hosts, 0, 'restart RUNBOOK', 'restart'))
+  const checkAfter = await timed(hosts, check)
+  const restart = await timed(hosts, () => expectReport(hosts, 0, 'restart RUNBOOK', 'restart'))
   const follower = await followerOf(hosts)
   await runOnHost(hosts, follower, 'systemctl stop ev-node.service; rm -rf /var/lib/ev-node/data')
-  const repair = await timed(() => expectReport(hosts, 0, `repair RUNBOOK ${follower}`, 'repair'))
+  const repair = await timed(hosts, () => expectReport(hosts, 0, `repair RUNBOOK ${follower}`, 'repair'))
   return [checkBefore, migration, rollback, checkAfter, restart, repair]
 }
 
