@@ -127,11 +127,15 @@ export const rpcCases: readonly Case[] = [
       const answer = await ground.ask(place, '/health/live')
       return typeof answer === 'string' ? undefined : answer
     })
-    const state = await rpcOf(place).state()
+    // The RPC opens a moment before the node has stored its first state.
+    const state = await until('a state', async () => {
+      const answer = await rpcOf(place).state()
+      return answer.kind === 'ok' ? answer.value : undefined
+    })
     return {
       live,
       ready: await ground.ask(place, '/health/ready'),
-      state: state.kind === 'ok' ? { height: state.value.lastBlockHeight } : state,
+      state: { height: state.lastBlockHeight },
       raw: await shown(ground, place, 'StoreService/GetState', {}),
       newest: await shown(ground, place, 'StoreService/GetBlock', { height: '0' }),
       stores: await shown(ground, place, 'StoreService/GetP2PStoreInfo', {}),
