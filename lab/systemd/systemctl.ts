@@ -85,10 +85,12 @@ async function act(host: Host, verb: string, service: Service, options: readonly
       mkdirSync(dirname(link), { recursive: true })
       rmSync(link, { force: true })
       symlinkSync(service.loaded.fragmentPath, link)
+      host.reload()
       return options.includes('--now') ? act(host, 'start', service, []) : ok()
     }
     case 'disable':
       rmSync(host.wantsLink(name), { force: true })
+      host.reload()
       return options.includes('--now') ? act(host, 'stop', service, []) : ok()
     case 'is-enabled':
       return host.isEnabled(name) ? ok('enabled\n') : fails(1, '', 'disabled\n')

@@ -3,6 +3,8 @@
 import { expect } from 'vitest'
 import { rateInWords } from '../../../src/evnode/config/block-pace.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
+import { deadManUnit } from '../../../src/host/dead-man/place.ts'
+import { fencedFile, keyAsidePath } from '../../../src/host/fence/key-aside.ts'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'
 import { day } from './days.ts'
 import { after, atStart, fail, type Part, type Parts } from './parts.ts'
@@ -184,6 +186,50 @@ for (const hosts of [3, 5] as const)
       await goesOnAlone(today, rollback)
     },
   )
+
+day('a rollback that is lost before its stop leaves every member enabled', async (today) => {
+  await today.migrated('at the finish gate')
+  const enabled = () => today.sim.hosts.map(({ systemd }) => systemd.isEnabled(unit))
+  const disable = (host: string) => today.runOnHost(host, `systemctl disable ${unit}`)
+  const killedWhenDisabled: Part = (real) => ({
+    apply: (context) =>
+      Promise.race([
+        real.apply(context),
+        today.until('the disabled units', () => !enabled().includes(true)).then(() => today.kill()),
+      ]),
+  })
+  await today.type(rollback, { stopAll: killedWhenDisabled })
+  expect(today.sim.hosts.every(({ name }) => today.isUp(name))).toBe(true)
+  await today.until('the dead-man switches', () => !enabled().includes(false))
+
+  const { said } = await today.expectExit(1, 'resume', { startAgain: after(() => disable('node-3')) })
+  expect(said).toContain('node-3: the key, the Raft permit or the start at boot is not restored yet')
+  await today.expectExit(4, 'resume')
+  expect(enabled()).toEqual([true, true, true])
+})
+
+day('a rollback holds a host again that was let go between two of its steps', async (today) => {
+  await today.migrated('at the finish gate')
+  const [source, peer] = [today.host('node-1'), today.host('node-2')]
+  const [key, itsSwitch] = [fencedFile(source.spec), deadManUnit(peer.spec)]
+  const heldAgain: boolean[] = []
+  const letGo =
+    (host: string, command: string, isHeld: () => boolean): Part =>
+    (real) => ({
+      ...atStart(() => today.runOnHost(host, command))(real),
+      ...after(() => heldAgain.push(isHeld()))(real),
+    })
+  await goesOnAlone(today, rollback, {
+    forbidRaft: letGo('node-2', `systemctl enable ${unit}`, () => !peer.systemd.isEnabled(unit)),
+    rankStores: letGo('node-1', `mv ${keyAsidePath(source.spec)} ${key}`, () => !source.files.exists(key)),
+    restoreBest: letGo(
+      'node-2',
+      `systemctl stop ${itsSwitch}`,
+      () => peer.systemd.service(itsSwitch)?.active === 'active',
+    ),
+  })
+  expect(heldAgain).toEqual([true, true, true])
+})
 
 day(
   'a terminal that closes in the window finishes it if the commit was approved, and the rollback has a prediction',

@@ -6,8 +6,9 @@ import { type InTurn, leaderFirst } from '../../../cluster/single/leader-first.t
 import { orSilent } from '../../../cluster/single/unseen.ts'
 import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
-import { setKeyAside } from '../../../host/fence/key-aside.ts'
+import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
 import { takePermit } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
 import { type HostInspection, inspectHostState } from '../../../host/inspect.ts'
 import { restoreTried } from '../../../host/start-files/start-files.ts'
 import { askToStop, disableUnit, isUp, killUnit } from '../../../host/systemd/systemd.ts'
@@ -37,11 +38,18 @@ export async function holdDown(
   when: 'first' | 'again' | 'ranked',
 ): Promise<MigrationFacts['stopAll']> {
   const kept = await armSwitches(context, when === 'ranked')
+  const carefulOn = (host: Host) => (command: Command) =>
+    kept.includes(host) ? whileArmed(host.spec, fencingToken(context), command) : command
+  // This reloads systemd, so it is done while the chain runs. After a reboot the switch enables the unit again.
+  if (when === 'first' && !context.dryRun)
+    await onReachable(context, kept, async (host) => {
+      if ((await unitStateOn(context, host)).unitFileState === 'enabled')
+        await runOk(context, host, carefulOn(host)(disableUnit(host.spec.unit)))
+    })
   const readDa = await sealFirst(context, when === 'first')
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
-    const careful = (command: Command) =>
-      kept.includes(host) ? whileArmed(spec, fencingToken(context), command) : command
+    const careful = carefulOn(host)
     // A repeated call runs while the chain is down, and mostly finds nothing to do.
     const isHeld = when !== 'first' && isHeldIn(await inspectHostState(context, host))
     if (!isHeld) {
@@ -61,16 +69,40 @@ export async function holdDown(
   return { ...(await leaderFirst(context, context.nodes, holdOne)), ...(readDa && { readDa }) }
 }
 
-const restoreEdited = (context: MigrationContext, host: Host) =>
-  runCommand(context, host, restoreTried(context, host.spec, { ...filesOf.memberAgain, which: 'edits' }))
+async function restoreEdited(context: MigrationContext, host: Host): Promise<void> {
+  await runCommand(
+    context,
+    host,
+    restoreTried(context, host.spec, { ...filesOf.memberAgain, which: 'edits' }),
+  )
+}
 
 const isHeldIn = ({ permits, unit }: HostInspection) =>
   permits === '' && !isUp(unit) && unit.unitFileState !== 'enabled'
 
-/** The same in a later step, for whatever came up since. A dry run has stopped nothing, and would list every stop again. */
-export async function keepDown(context: MigrationContext, stores?: 'ranked'): Promise<void> {
+/**
+ * The same in a later step, for whatever came up since. Returns true when every host was seen to be held already. A dry
+ * run has stopped nothing, and would list every stop again.
+ */
+export async function keepDown(context: MigrationContext, stores?: 'ranked'): Promise<boolean> {
+  const isHeld = !context.dryRun && (await isStillHeld(context))
   if (context.dryRun) for (const host of context.nodes) await restoreEdited(context, host)
+  else if (isHeld) await onReachable(context, context.nodes, (host) => restoreEdited(context, host))
   else await holdDown(context, stores ?? 'again')
+  return isHeld
+}
+
+/** Whether `holdDown` would find nothing to do. The chain is down, so all is asked in one round trip. */
+async function isStillHeld(context: MigrationContext): Promise<boolean> {
+  // Each question to a silent host costs its time limit.
+  if (!mayKeep(context) || context.facts.stopAll?.unreached.length !== 0) return false
+  const { source, nodes } = context
+  const questions = [
+    ...nodes.map((host) => async () => isHeldIn(await inspectHostState(context, host))),
+    ...membersOf(context).map((host) => async () => (await inspectSwitch(context, host)) === 'armed'),
+    async () => !(await fileExists(context, source, fencedFile(source.spec))),
+  ]
+  return (await Promise.all(questions.map(orSilent))).every((is) => is === true)
 }
 
 /** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
@@ -138,7 +170,7 @@ async function stopAndDisable(
   const isDown = async () => ((await isUnitUp(context, host, unit)) ? null : (true as const))
   const state = await unitStateOn(context, host)
   if (isUp(state)) await inTurn(() => runOk(context, host, careful(askToStop(unit))))
-  // This reloads systemd. The chain is down, so that time runs beside the node's shutdown.
+  // This reloads systemd. If the chain is down, that time runs beside the node's shutdown.
   if (state.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(unit)))
   if (!isUp(state)) return
   if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: pollMs, dryRun: true }, isDown)) return

@@ -51,7 +51,6 @@ async function assumeRanking(context: MigrationContext): Promise<MigrationFacts[
 
 /** A store is read under its lock, so restarted nodes are stopped and the window's guard releases it. */
 export async function freeStores(context: MigrationContext, stores?: 'ranked'): Promise<void> {
-  await keepDown(context, stores)
-  await mustBeHeld(context)
+  if (!(await keepDown(context, stores))) await mustBeHeld(context)
   await onEach([context.source], ({ remote }) => context.ops.killDetached(remote, storeLockDir(context)))
 }

@@ -6,7 +6,7 @@ import { removeMemberFence } from '../../../host/fence/member-fence.ts'
 import { givePermit, permitDirs } from '../../../host/fence/permits.ts'
 import { removeGuard } from '../../../host/guard/member-guard.ts'
 import { keepIfEdited, restoreTried } from '../../../host/start-files/start-files.ts'
-import { enableUnit, reloadUnits } from '../../../host/systemd/systemd.ts'
+import { enableUnit } from '../../../host/systemd/systemd.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
 import type { MigrationContext } from '../facts.ts'
 import { filesOf } from '../tried-files.ts'
@@ -30,8 +30,8 @@ export function goingAlone(context: MigrationContext): readonly Command[] {
     removeMemberFence(spec),
     removeGuard(spec),
     putKeyBack(spec),
-    reloadUnits(),
     givePermit(spec, 'single', 'durable'),
+    // This also makes systemd read the old unit again.
     enableUnit(spec.unit),
   ]
 }

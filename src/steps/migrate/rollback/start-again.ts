@@ -7,8 +7,9 @@ import { onReachable } from '../../../cluster/reach.ts'
 import { dropBest } from '../../../cluster/single/best-store.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
 import { fencedFile, putKeyBack } from '../../../host/fence/key-aside.ts'
-import { allowRaft, listPermits } from '../../../host/fence/permits.ts'
+import { allowRaft } from '../../../host/fence/permits.ts'
 import { fileExists } from '../../../host/files/swap.ts'
+import { inspectHostState } from '../../../host/inspect.ts'
 import { restoreTried } from '../../../host/start-files/start-files.ts'
 import { staged } from '../../../host/systemd/unit-files.ts'
 import { runOk, stuck, until } from '../../../step-kit/run-command.ts'
@@ -52,7 +53,8 @@ export const startAgain: MigrationStep<'startAgain'> = {
   /** A node's RPC opens only when there is a leader. */
   verify: async (context, measured) => {
     const left = await notGivenBack(context)
-    if (left.length > 0) return notYet(`${left.join(', ')}: the key or the Raft permit is not restored yet`)
+    if (left.length > 0)
+      return notYet(`${left.join(', ')}: the key, the Raft permit or the start at boot is not restored yet`)
     const timeoutMs = measured === undefined ? 2_000 : leadsTimeoutMs
     const refuseLoops = refusingLoops(context, membersOf(context), context.quorum)
     const open = await until(context, { timeoutMs, everyMs: 500 }, async () => {
@@ -104,14 +106,14 @@ async function startMemberAgain(context: MigrationContext, host: Host): Promise<
   return true
 }
 
-/** Members without their permit or key, which would not restart after an end. */
+/** Members that would not start after an end or a reboot. */
 async function notGivenBack(context: MigrationContext): Promise<string[]> {
   const left: string[] = []
   await onReachable(context, membersOf(context), async (host) => {
     if (!(await wasMember(context, host))) return
-    const permits = await runOk(context, host, listPermits(host.spec))
+    const { permits, unit } = await inspectHostState(context, host)
     const hasKey = host !== context.source || (await fileExists(context, host, fencedFile(host.spec)))
-    if (!permits.includes('raft') || !hasKey) left.push(host.spec.name)
+    if (!permits.includes('raft') || unit.unitFileState === 'disabled' || !hasKey) left.push(host.spec.name)
   })
   return left.sort()
 }
