@@ -265,7 +265,7 @@ function newlyLoggedKey(all: readonly (DaAnswers & { logsKey: boolean })[], prod
     .map(({ spec, route }) =>
       blocks('da-key-logged', spec.name, {
         what: 'it gets no WebSocket to DA, so its node would log the key in the DA address at each start',
-        why: 'whoever reads its journal or your log collector could use that key',
+        why: 'anyone who reads its journal or your log collector could use that key',
         cure: `let ${spec.name} open WebSockets to ${daHostPort(route)}, as ${producer} does; or give it another da.address in the runbook`,
         evidence: 'a WebSocket from that host; da.address has a path or a query',
       }),

@@ -21,7 +21,7 @@ function scrapesPileUp(member: MemberSettings | undefined): Finding[] {
   return [
     warns('block-too-large', everyNode, {
       what: 'wallets can make a block that no blob can hold, because the node fetches transactions more often than it makes blocks',
-      why: 'three fetches between two blocks can fill one beyond the limit; each leader then exits, and finality stops until the node is built anew',
+      why: 'three fetches between two blocks can fill one beyond the limit; each leader then exits, and finality stops until the node is built again',
       cure: `evha restart RUNBOOK --config node.scrape_interval=${durationText(blockTimeMs)}; then only a block that takes twice its time leaves room for three`,
       evidence: `node.scrape_interval is ${durationText(scrapeIntervalMs)}, and node.block_time is ${durationText(blockTimeMs)}`,
     }),

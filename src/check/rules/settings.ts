@@ -135,7 +135,7 @@ function loggedKey({ spec, config: { daAddress } }: MemberSettings): Finding[] {
   return [
     warns('da-key-logged', spec.name, {
       what: `it logs the key in its DA address at each start, because that address has ${pollUser}`,
-      why: 'whoever reads its journal or your log collector can use that key',
+      why: 'anyone who reads its journal or your log collector can use that key',
       cure: `evha restart RUNBOOK takes ${pollUser} out; then get a new key, because the logs keep this one`,
       evidence: 'da.address has a path or a query',
     }),

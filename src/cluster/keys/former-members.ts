@@ -43,7 +43,7 @@ export async function formerMemberFindings(context: CommonContext, host: Host): 
     .map((member) =>
       warns('former-member-has-key', spec.name, {
         what: `evha could not reach the former member ${member}, so it may still be able to sign for the chain`,
-        why: 'whoever gets that host or its disk can sign, and its node may start with the host',
+        why: 'anyone who gets that host or its disk can sign, and its node may start with the host',
         cure: `wipe that host; or disable ${spec.unit} there, and delete its key and passphrase or revoke its access to the KMS. Then on each member: rm ${quote(`${notesDir(spec)}/${member}`)}`,
         evidence: `a replacement left a note in ${notesDir(spec)}`,
       }),

@@ -1,6 +1,6 @@
 import { blocked, rethrowUnless } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
-import { mayBeSecret } from '../../../evnode/config/settings.ts'
+import { keyOfFlag, mayBeSecret } from '../../../evnode/config/settings.ts'
 import { configValues } from '../../../evnode/config/text.ts'
 import { unitEntries } from '../../../evnode/unit/file.ts'
 import { startConditions } from '../../../evnode/unit/trial.ts'
@@ -114,9 +114,8 @@ const harmless =
 export function differenceInWords(settingsIn: SettingsReader, beforeText: string, afterText: string): string {
   const shown = (key: string, value: string | undefined) => {
     if (value === undefined) return '(absent)'
-    const [, ofFlag, ofFile] = /^--(?:evnode|rollkit)\.(.+)|^(\w+\..+)/.exec(key) ?? []
-    const setting = ofFlag ?? ofFile
-    const isSecret = setting === undefined ? /token|secret|pass|key/i.test(key) : mayBeSecret(setting)
+    const setting = /^\w+\../.test(key) ? key : keyOfFlag(key)
+    const isSecret = setting === '' ? /token|secret|pass|key/i.test(key) : mayBeSecret(setting)
     return harmless.test(value) && !isSecret ? value : '[redacted]'
   }
   try {
