@@ -21,6 +21,13 @@ export function rpcServer(
         response.writeHead(401, { 'content-type': 'text/plain; charset=utf-8' }).end(`${why}\n`)
         return
       }
+      // ev-reth refuses any other type.
+      if (!/^application\/json/i.test(request.headers['content-type'] ?? '')) {
+        response
+          .writeHead(415, { 'content-type': 'text/plain' })
+          .end('the content type must be application/json\n')
+        return
+      }
       const answer = await answerTo(methods, text)
       response.writeHead(200, { 'content-type': 'application/json' }).end(answer)
     } catch {

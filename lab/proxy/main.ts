@@ -65,7 +65,8 @@ async function forward(request: IncomingMessage, response: ServerResponse): Prom
 }
 
 /** Only a request that no node has received is sent again. */
-async function untilAnswered({ method, url = '/' }: IncomingMessage, body: string, isOver: () => boolean) {
+async function untilAnswered(request: IncomingMessage, body: string, isOver: () => boolean) {
+  const { method, url = '/', headers } = request
   for (; !isOver(); await sleep(pollMs)) {
     const counting = routing
     const { target } = counting
@@ -79,6 +80,7 @@ async function untilAnswered({ method, url = '/' }: IncomingMessage, body: strin
     const answer = await exchange(open, {
       method: method === 'POST' ? 'POST' : 'GET',
       path: url,
+      headers: { 'content-type': headers['content-type'] ?? 'application/octet-stream' },
       body,
       timeoutMs: answerMaxMs,
     })

@@ -13,6 +13,8 @@ export interface TrafficOptions {
 /** The result of the transfers that a client has accepted. */
 export interface TrafficEnd {
   readonly taken: number
+  /** Each different reason for which no client has accepted a transfer. */
+  readonly refusals: readonly string[]
   /** Transfers in no block of the chain, as hashes. */
   readonly missing: readonly string[]
   /** Transfers in more than one block. */
@@ -51,6 +53,7 @@ export async function flow(
   stop: AbortSignal,
 ): Promise<TrafficEnd> {
   const taken = new Map<string, number>()
+  const refusals = new Set<string>()
   for (let nonce = await nonceOf(urls); !stop.aborted; ) {
     const transfer = signedTransfer({ key, chainId, nonce, to, wei: 1n })
     const answers = await Promise.allSettled(
@@ -60,13 +63,13 @@ export async function flow(
     if (typeof hash === 'string') {
       taken.set(hash, Date.now())
       nonce += 1
-    }
+    } else for (const answer of answers) if (answer.status === 'rejected') refusals.add(String(answer.reason))
     await sleep(everyMs, undefined, { signal: stop }).catch(() => undefined)
   }
   const deadlineMs = Date.now() + settleTimeoutMs
   for (;;) {
     const end = whatBecameOf(taken, await blocksOf(urls))
-    if (end.missing.length === 0 || Date.now() > deadlineMs) return end
+    if (end.missing.length === 0 || Date.now() > deadlineMs) return { ...end, refusals: [...refusals] }
     await sleep(1_000)
   }
 }
@@ -76,7 +79,7 @@ interface SeenBlock {
   readonly hashes: readonly string[]
 }
 
-function whatBecameOf(taken: ReadonlyMap<string, number>, blocks: readonly SeenBlock[]): TrafficEnd {
+function whatBecameOf(taken: ReadonlyMap<string, number>, blocks: readonly SeenBlock[]) {
   const places = new Map<string, number[]>()
   for (const { seconds, hashes } of blocks)
     for (const hash of hashes) places.set(hash, [...(places.get(hash) ?? []), seconds])

@@ -40,7 +40,7 @@ async function losesNoTransfer(lab: Lab, work: () => Promise<unknown>): Promise<
   const { transfers } = await whileFlowing({ urls, chainId: lab.evm?.chainId ?? 0, everyMs: 700 }, work)
   const end = await transfers
   expect(end).toMatchObject({ missing: [], twice: [] })
-  expect(end.taken).toBeGreaterThan(0)
+  expect(end.taken, end.refusals.join('\n')).toBeGreaterThan(0)
 }
 
 journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
