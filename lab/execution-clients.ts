@@ -84,10 +84,10 @@ function clientOf({ execution, name }: LabHost): LabExecution {
   return execution
 }
 
-/** The clients take admin calls on their socket, as in ev-node's own compose file; one takes them over HTTP instead. */
+/** The clients take admin and debug calls on their socket, as in ev-node's own compose file; one takes them over HTTP instead. */
 const adminFlags = ({ name, dir }: LabHost) =>
   name === 'node-3'
-    ? '--ipcdisable --http.api eth,net,web3,txpool,admin'
+    ? '--ipcdisable --http.api eth,net,web3,txpool,admin,debug'
     : `--ipcpath ${join(hostFiles(dir).run, 'reth.ipc')} --http.api eth,net,web3,txpool`
 
 function unitText(host: LabHost): string {
