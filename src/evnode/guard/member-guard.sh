@@ -18,6 +18,7 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-settings.sh
 . guard-filter.sh
 . guard-start.sh
+. guard-keep-filter.sh
 . guard-watch.sh
 . guard-stop.sh
 # holdDropInNames.recover in permit.ts
