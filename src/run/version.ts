@@ -13,4 +13,4 @@ export const evhaVersion: string = existsSync(commitFile)
 
 /** Whether the plans and rehearsals of that version hold for this one. Their state machine is compared apart. */
 export const acceptsRelease = (version: string): boolean =>
-  [evhaRelease, '0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'].includes(version)
+  [evhaRelease, '0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'].includes(version)

@@ -16,6 +16,7 @@ export const releases = {
   sixth: 'b4c08e5',
   seventh: '914988f',
   eighth: 'b515063',
+  ninth: 'fe91159',
 } as const
 
 /** False in a copy of the sources without the git history. */

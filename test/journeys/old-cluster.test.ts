@@ -81,7 +81,7 @@ const openPort: Fault = {
 journey('old cluster', { setUps }, (stage, setUp) => {
   const commit = setUp === 'upgrade' ? lastRelease : setUp
   const hasProxies = commit !== releases.first && commit !== releases.second
-  const hasPolling = commit === releases.seventh || commit === releases.eighth
+  const hasPolling = [releases.seventh, releases.eighth, releases.ninth].some((one) => one === commit)
 
   stage("the release migrates the chain, and today's evha reads its report", async (hosts) => {
     const old = await byRelease(commit, hosts)
