@@ -11,14 +11,13 @@ import { heightOf } from '../chain/head.ts'
 import { leaderAmong } from '../chain/leader.ts'
 import { defaultScrapeIntervalMs } from '../evnode/config/config.ts'
 import { holdsForNodes } from '../runbook/traffic.ts'
-import type { SeenChain } from '../step-kit/facts.ts'
 import { orNull, stuck, until } from '../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../step-kit/step.ts'
 import { tellProxies } from './proxies.ts'
-import { holdMs, single } from './proxy-config.ts'
+import { holdMs, type Pace, single } from './proxy-config.ts'
 import { askProxy, countFor, holdAt, type ProxyStatus, releaseAt } from './proxy-socket.ts'
 
-export type Pace = Pick<SeenChain, 'blockTimeMs' | 'scrapeIntervalMs'>
+export type { Pace }
 
 /** What is about to stop. */
 export interface Stopping {

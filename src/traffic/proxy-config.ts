@@ -3,6 +3,7 @@ import { transactionBytesMax } from '../evnode/blob-limit.ts'
 import type { Rise } from '../evnode/rpc/role-check.ts'
 import { leaderCheck, singleCheck } from '../evnode/rpc/role-check.ts'
 import type { HostPort } from '../runbook/words.ts'
+import type { SeenChain } from '../step-kit/facts.ts'
 
 /** A hold ends by itself after this time, so that a lost workstation leaves no user waiting. */
 export const holdMs = 15_000
@@ -36,6 +37,8 @@ export interface Target {
   readonly socket?: HostPort
 }
 
+export type Pace = Pick<SeenChain, 'blockTimeMs' | 'scrapeIntervalMs'>
+
 export interface ProxyPlan {
   readonly chain: string
   readonly listen: HostPort
@@ -49,6 +52,10 @@ export interface ProxyPlan {
   readonly targets: readonly Target[]
   /** How many proxies the route has. */
   readonly proxies: number
+  /** The place of this proxy among them, from 0. */
+  readonly place?: number
+  /** Absent when no node's settings could be read. */
+  readonly pace?: Pace | undefined
   /** The chain makes blocks only for transactions, and rarely without. */
   readonly isLazy: boolean
   /** The wallets' proxy passes WebSockets on. */
@@ -249,6 +256,8 @@ core.register_filter("limit_body", Limit, function(limit, words)
   return limit
 end)
 `
+
+export const nodeProgram = (_: ProxyPlan): string => waitProgram
 
 /**
  * Every target begins as down, in the format of `show servers state`. HAProxy would take it for up until its first check
