@@ -7,7 +7,8 @@ import { holdsContainer } from '../../host/container/contained.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
 import { blocks, tried, warns } from '../../step-kit/finding.ts'
 import type { StepContext } from '../../step-kit/step.ts'
-import { executionFindings } from './clients/execution-findings.ts'
+import { onSequencer, scrapeFindings } from '../full-blocks.ts'
+import { clientInUnit, executionFindings } from './clients/execution-findings.ts'
 import { inspectEnvironment } from './environment-files.ts'
 import type { InspectedHost } from './inspect-hosts.ts'
 import { chainFindings, readChain } from './live-chain.ts'
@@ -49,6 +50,8 @@ export async function liveFindings(
     ),
   ]
   if (config === null) return { findings, facts: null }
+  if (clientInUnit(files.unit) !== null)
+    findings.push(...scrapeFindings(spec.name, config, onSequencer(spec.name, 'then: evha restart RUNBOOK')))
   if (here !== null)
     findings.push(
       ...sourceFindings(spec, here.survey, files.unitState, config, holdsContainer(files.unit)),

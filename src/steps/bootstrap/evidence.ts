@@ -1,9 +1,11 @@
+import { fullBlockRows, onCluster } from '../../check/full-blocks.ts'
 import { kmsInWords } from '../../cluster/member/trial/signing.ts'
 import { stampOf } from '../../cluster/member/trial/smoke.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { digests } from '../../host/files/files.ts'
 import { readStamp } from '../../host/files/stamp.ts'
 import { raftMembers } from '../../host/members.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../../host/systemd/systemd.ts'
 import { configPath, genesisPath, signerPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { boundDigest } from '../../step-kit/approval-digest.ts'
@@ -24,6 +26,8 @@ export const collectBootstrapEvidence: Step<'weighBootstrap', BootstrapFacts> = 
     const [wrong] = Object.entries(files).filter(([, { why }]) => why !== null)
     if (wrong !== undefined) return notYet(`${wrong[0]}: ${wrong[1].why}`)
     const { blockTimeMs, execution } = fact(context, 'check')
+    // The operator may edit the files at this gate.
+    const { scrapeIntervalMs } = await configOn(context, source)
     const { proposerAddress, genesisSha256 } = fact(context, 'initChain')
     const { address, namespace } = daOfNew(runbook)
     return done({
@@ -44,6 +48,7 @@ export const collectBootstrapEvidence: Step<'weighBootstrap', BootstrapFacts> = 
                 `one on each host, at block 0 of ${execution.genesisHash}; fees go to ${execution.feeRecipient}`,
               ] as const,
             ]),
+        ...fullBlockRows({ ...fact(context, 'check'), scrapeIntervalMs }, onCluster),
         ['Raft timing', fact(context, 'layMembers').timing],
         [
           'trial start',

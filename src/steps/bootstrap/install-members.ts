@@ -1,11 +1,13 @@
 import { dirname } from 'node:path'
 import { ownDaSettings } from '../../chain/da/route.ts'
 import { keeperFile } from '../../chain/da/start-height.ts'
+import { scrapeIntervalFor } from '../../check/full-blocks.ts'
 import { p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { withDryRunKeys } from '../../cluster/member/dry-run-keys.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
+import { durationText } from '../../evnode/config/go-duration.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { plainSettings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
@@ -99,6 +101,9 @@ async function plan(context: Context): Promise<Plan | null> {
     }
     const changes = {
       ...singleConfig(place, { ...plainSettings, blockTimeMs }),
+      ...(execution === undefined
+        ? {}
+        : { 'node.scrape_interval': durationText(scrapeIntervalFor(blockTimeMs)) }),
       ...raftChanges({
         node: spec.name,
         members,

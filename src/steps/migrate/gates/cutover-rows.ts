@@ -1,6 +1,7 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
 import { windowRow } from '../../../base/names.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { fullBlockRows, onSequencer } from '../../../check/full-blocks.ts'
 import { lossRows } from '../../../check/host-loss.ts'
 import { withFullNode } from '../../../check/inspect/full-node.ts'
 import { copiedImageRows } from '../../../cluster/member/install-container.ts'
@@ -44,6 +45,10 @@ export async function cutoverRows(
       ? []
       : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
     ...(await predictedPaceRows(context)),
+    ...fullBlockRows(
+      fact(context, 'check'),
+      onSequencer(source.spec.name, 'do that before you approve, and the members get it'),
+    ),
     ...(await copiedImageRows(context, source)),
     ...kmsRows(context),
     ...namespaceRows(context),
