@@ -14,17 +14,6 @@ tick() {
   [ -e "/proc/$pid" ] || leave
 }
 
-# A reload of firewalld empties the default tables. It leaves the legacy ones alone.
-has_lost_filter() { [ -z "$backend" ] && ((${isNewSecond:-0})) && ! iptables -w 5 -t raw -C OUTPUT -j "$chain" 2>/dev/null; }
-
-# A firewall that is loaded again may have taken the rules away, or brought old ones back.
-keep_filter() {
-  local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $agreed $isCutOff $holdsUsers $admitted"
-  if ((now - filteredAt >= 10)) || has_lost_filter; then install_filter && filteredAt=$now || exit 1
-  elif [ "$wanted" != "$filter" ]; then set_rules || exit 1; fi
-  filter=$wanted
-}
-
 keep_notes() {
   note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--} $fault"
   # The last value is the time for a cure: to notice it, to wait for a rest, to pause, and for the next leader to count.
