@@ -46,7 +46,9 @@ export async function sceneOf(
     if (own.length === 0) continue
     const isReached = own.some((at) => at === '*' || at === host.spec.address)
     const loopback = isReached ? null : (own.find(isLoopback) ?? null)
-    return { runbook, route, loopback, isLazy: (await configOn(context, host)).lazyMode, isSeen: true }
+    const { lazyMode, blockTimeMs, scrapeIntervalMs } = await configOn(context, host)
+    const pace = { blockTimeMs, scrapeIntervalMs }
+    return { runbook, route, loopback, isLazy: lazyMode, pace, isSeen: true }
   }
   return { runbook, route, loopback: null, isLazy: false, isSeen }
 }

@@ -9,7 +9,7 @@ import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Route } from '../runbook/traffic.ts'
 import type { HostPort } from '../runbook/words.ts'
 import type { Haproxy } from './haproxy.ts'
-import { proxyConfig, single, startStates, type Target, waitProgram } from './proxy-config.ts'
+import { nodeProgram, type Pace, proxyConfig, single, startStates, type Target } from './proxy-config.ts'
 import { walletConfig, walletProgram } from './wallets/config.ts'
 
 /** A unit that the route needs on a host, with its files. */
@@ -30,6 +30,7 @@ export interface RouteScene {
   /** The loopback address on which alone the application listens; null when other hosts reach it. */
   readonly loopback: string | null
   readonly isLazy: boolean
+  readonly pace?: Pace
 }
 
 /** Beside evha's own directories, because an abort removes those and users may depend on the proxy by then. */
@@ -104,21 +105,24 @@ export function proxyUnit(
     { ...targetOf(scene, source), name: single },
     ...nodes.map((node) => targetOf(scene, node)),
   ]
+  const plan = {
+    chain,
+    listen: scene.route.listen,
+    socket,
+    states,
+    lua,
+    hasIpv6,
+    targets,
+    digest: '',
+    proxies: scene.route.proxies.length,
+    place: scene.route.proxies.indexOf(spec.name),
+    isLazy: scene.isLazy,
+    pace: scene.pace,
+    webSockets: scene.route.webSockets === true,
+  }
   const configWith = (digest: string) =>
-    (scene.route.forWallets ? walletConfig : proxyConfig)({
-      chain,
-      listen: scene.route.listen,
-      socket,
-      states,
-      lua,
-      hasIpv6,
-      targets,
-      digest,
-      proxies: scene.route.proxies.length,
-      isLazy: scene.isLazy,
-      webSockets: scene.route.webSockets === true,
-    })
-  const program = scene.route.forWallets ? walletProgram(targets, socket) : ''
+    (scene.route.forWallets ? walletConfig : proxyConfig)({ ...plan, digest })
+  const program = scene.route.forWallets ? walletProgram(targets, socket) : nodeProgram(plan)
   const digest = hash('sha256', configWith('') + program).slice(0, 16)
   const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
 [Unit]
@@ -143,7 +147,7 @@ WantedBy=multi-user.target
 `
   const files = [
     { path: states, text: startStates(targets) },
-    { path: lua, text: program || waitProgram },
+    { path: lua, text: program },
     { path: config, text: configWith(digest) },
     { path: `${spec.paths.units}/${unit}`, text },
   ]
