@@ -3,7 +3,7 @@
 # Each role has its named conditions first, and then its decision, in which the first match wins.
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
-peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 slowMax=60
+peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 slowMax=60 comparedMax=60
 # For the node's default DA; read_pace sets them for the member's.
 daBlock=6 finalWait=15 pausedMax=78 submitWait=36
 
@@ -41,6 +41,15 @@ find_doubt() {
   elif ((!isCompared)); then doubt='da-unread'
   else doubt=''; fi
 }
+
+# --- The comparison with DA. While a member hears no leader, a recovery may continue the chain elsewhere.
+
+# A lazy chain may rest for longer than a comparison holds. Until its next block is due, a quorum that answers stands for its leader.
+hears_leader() { ((isLive && idle == 0 && !isStateInDoubt)) || { ((isCompared && isCalm)) && has_quorum; }; }
+# A member with an empty log cannot follow, and so cannot compare. evha itself has compared the stores of a new cluster.
+has_comparison_lapsed() { ((comparedAge > comparedMax && (logged > 0 || !isLogRead))); }
+# It begins early, so that beside a working DA no election waits for it.
+should_compare() { ((isLogRead && logIdle > 1 && onDa <= logged && (!isCompared || 2 * comparedAge > comparedMax || !isLive && highest > logged && !isDaRead))); }
 
 # --- The budget of the remedies that are used while blocks come. Nothing limits what brings a stopped chain back.
 
@@ -272,7 +281,7 @@ before_rpc() {
 # --- Elections
 
 # evha itself has compared the stores of a new cluster, whose logs are empty.
-is_known_sound() { ((isCalm || logged == 0 && isCompared)); }
+is_known_sound() { ((isCompared && (isCalm || logged == 0))); }
 is_taking_blocks() { (((stored < committed || !isLive && offered < goal) && idle < stallMax)); }
 has_just_failed() { (((stalls > 0 || failures > failuresMax) && age < 10)); }
 

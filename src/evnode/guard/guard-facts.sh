@@ -30,7 +30,10 @@ initial_facts() {
   offered=0         # what the guard has had the node apply
   highest=0         # the chain, as far as this host has ever known
   isLogRead=0       # the Raft log could be read
-  isCompared=0      # DA or a running chain has confirmed `highest` since the boot
+  isCompared=0      # DA, a running chain or the operator has confirmed `highest`, and that has not lapsed
+  comparedAge=0     # since then
+  isDaRead=0        # the guard has compared with DA since the chain last ran
+  onDa=0            # a block above the Raft log that DA has
 
   # Progress
   idle=0            # since a new block in the store

@@ -197,15 +197,27 @@ observe_trouble() {
   observe_log_and_peers
   case $role in
     leader) [ "$hold" != none ] || observe_stall ;;
-    follower)
-      ((listens)) || observe_listening
-      if ((!isLive && isLogRead && logIdle > 1 && (!isCompared || highest > logged))) && [ ! -e "$volatile/on-da" ]; then every 3 compare_with_da "$logged"; fi
-      ;;
+    follower) ((listens)) || observe_listening ;;
     *)
       observe_shutdown
       observe_own_raft
       ;;
   esac
+}
+
+# The file `compared` has the time of the last confirmation. A comparison and the operator leave it empty.
+observe_comparison() {
+  exists isCompared compared
+  number_in "$volatile/compared"
+  if ((isCompared && number == 0)) || hears_leader; then isCompared=1 number=$now && note compared "$now"; fi
+  comparedAge=$((now - number))
+  if ((isCompared)) && has_comparison_lapsed; then isCompared=0 && rm -f "$volatile/compared"; fi
+  # A comparison writes this file first, so it is read last.
+  exists isDaRead on-da
+  number_in "$volatile/on-da"
+  onDa=$number
+  ((isLive && idle == 0 || onDa <= highest)) || highest=$onDa
+  if [ "$role" = follower ] && should_compare && every 3 compare_with_da "$logged"; then hasForgotten=0; fi
 }
 
 observe_each_second() {
@@ -218,15 +230,13 @@ observe_each_second() {
   [[ $hold != none || $disk$client$da != *bad* && $da != cannot-submit ]] || isCalm=0
   ((!isCalm || wasCalm)) || { hasFollowerRpc=0 && lasts aloneWithoutDa 0; }
   if ((!isCalm)); then observe_trouble
-  elif is_finality_late || ((isDaPaused || isStopping || 2 * slowAge >= slowMax)); then observe_log_and_peers
+  elif is_finality_late || ((isDaPaused || isStopping || 2 * slowAge >= slowMax || 4 * comparedAge > comparedMax)); then observe_log_and_peers
   else
     voters=0 fitPeers=0 departingPeers=0 soundPeers=0 finalPeers=0 readPeers=0
     [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"
   fi
-  exists isCompared compared
   exists isStateInDoubt doubt
-  number_in "$volatile/on-da"
-  ((isLive || number <= highest)) || highest=$number
+  observe_comparison
   lasts behindAge $((!isCalm && stored < committed))
   read_admitted
 }

@@ -30,7 +30,6 @@ keep_notes() {
   every 1 checkpoint "$stored" && noted=$stored
   # A chain that runs is the present, whatever this host has known before.
   if ((isLive && !hasForgotten)); then
-    : > "$volatile/compared"
     rm -f "$volatile"/{on-da,da-read,da-lack}
     write_durably "$kept/highest" 0 &
     # A comparison that still runs writes its result later.

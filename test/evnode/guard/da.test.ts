@@ -95,7 +95,17 @@ test('a height that cannot be read ends the comparison, and the next one goes on
   da.da = { counters, blobs: { ...known, 160: { result: headers } } }
   da.read.length = 0
   expect(await da.run(compare)).toBe('5')
-  expect(Math.max(...da.read)).toBeLessThan(170)
+  // DA's head was at 302, and has risen since.
+  expect(da.read.filter((height) => height >= 170)).toEqual([303, 304])
+})
+
+test('a later comparison reads only the new heights of DA, and finds a block there', async () => {
+  const da = new FakeDa({ counters, blobs: known })
+  expect(await da.run(`daBlock=20; ${compare}`)).toBe('0')
+  da.da = { counters, blobs: { ...known, 303: { result: headers } } }
+  da.read.length = 0
+  expect(await da.run(`daBlock=20; ${compare}`)).toBe('5')
+  expect(new Set(da.read)).toEqual(new Set([151, 303, 304]))
 })
 
 test('a rate limit only slows it down', async () => {

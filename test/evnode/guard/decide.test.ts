@@ -308,11 +308,29 @@ table(
     ['the same in a new cluster', 'hasAnswered=0 logged=0', ''],
     ['it was restored', 'highest=101 idle=9999', 'gone-back'],
     ['DA is not read', 'isCompared=0 idle=9999', 'da-unread'],
+    ['the same, and its lazy chain only seems to rest', 'isCompared=0 isCalm=1', 'da-unread'],
     ['its state is in doubt', 'isStateInDoubt=1 isCalm=1', 'state-in-doubt'],
     ['its disk hangs', 'disk=bad', 'cannot-work'],
     ['nobody else has been elected meanwhile', 'disk=bad idle=40', ''],
     ['its last process has stalled', 'stalls=1 age=5', 'has-failed'],
     ['it is behind the filter of one term', 'role=closed hold=level isCalm=1', 'held'],
+  ],
+)
+
+table(
+  'a member has no new block',
+  `${member} role=follower isLive=1 idle=31 logIdle=31 comparedAge=31`,
+  'hears_leader && echo hears; has_comparison_lapsed && echo lapsed; should_compare && echo compares',
+  [
+    ['as in any failover', 'comparedAge=30', ''],
+    ['for half a minute', '', 'compares'],
+    ['for a minute, and DA has not answered', 'comparedAge=61', 'lapsed\ncompares'],
+    ['DA has shown a higher block', 'comparedAge=61 onDa=101', 'lapsed'],
+    ['its cluster has made none yet', 'comparedAge=999 logged=0 logIdle=0', ''],
+    ['its log cannot be read', 'comparedAge=61 logged=0 isLogRead=0', 'lapsed'],
+    ['its lazy chain rests', 'comparedAge=16 isCalm=1 voters=1', 'hears'],
+    ['its lazy chain rests, and no peer answers', 'isCalm=1 voters=0', 'compares'],
+    ['those peers are back too late', 'isCalm=1 isCompared=0', 'compares'],
   ],
 )
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# After a restore of whole machines only DA knows that the chain was further. So the guard compares its member with DA after each boot.
+# After a restore of whole machines, or a recovery without this host, only DA knows that the chain is further. So the guard compares
+# its member with DA after each boot, and while it hears no leader.
 # "DA has nothing higher" lets a member sign, so the guard believes it only on evidence.
 . guard-da.sh
 
@@ -92,21 +93,26 @@ is_before() {
 }
 
 # highest_on_da ABOVE: prints DA's highest block above ABOVE, or 0. It reads from $daHead back to the time of the member's last block:
-# newer headers prove nothing, because a leader that is held back still submits its old ones. A later call goes on where this one has failed.
+# newer headers prove nothing, because a leader that is held back still submits its old ones.
+# The note `da-read` is `ABOVE LOW HIGH`: the DA heights above LOW and up to HIGH have no such block, so a later call skips them.
 highest_on_da() {
-  local top=$daHead bottom found above=''
-  { read -r above bottom < "$volatile/da-read"; } 2>/dev/null
-  [ "$above" != "$1" ] || top=$bottom
+  local top=$daHead bottom found above='' low=0 high=0
+  { read -r above low high < "$volatile/da-read"; } 2>/dev/null
+  [ "$above" = "$1" ] && ((high <= daHead)) || low=0 high=0
   begin_rounds
   while ((top > 0)); do
     may_read_on || return
-    bottom=$((top > roundHeights ? top - roundHeights : 0))
-    read_round $((bottom + 1)) "$top" "$1" "$headerSpace" || continue
-    found=$(highest_among "$1") || return
-    ((found == 0)) || { echo "$found" && return; }
+    if ((low < top && top <= high)); then bottom=$low
+    else
+      bottom=$((top > roundHeights ? top - roundHeights : 0))
+      ((top <= high || bottom >= high)) || bottom=$high
+      read_round $((bottom + 1)) "$top" "$1" "$headerSpace" || continue
+      found=$(highest_among "$1") || return
+      ((found == 0)) || { echo "$found" && return; }
+    fi
     top=$bottom
-    note da-read "$1 $top"
-    if ((top > 0)) && is_before "$top" $((lastBlockAt - daSkew)); then break; fi
+    if ((top > 0)) && is_before "$top" $((lastBlockAt - daSkew)); then top=0; fi
+    note da-read "$1 $top $daHead"
   done
   echo 0
 }
@@ -119,7 +125,6 @@ compare_with_da() {
   rm -f "$volatile/da-lack"
   found=$(highest_on_da "$1") || return
   note on-da "$found" && : > "$volatile/compared"
-  rm -f "$volatile/da-read"
 }
 
 # For `evha check`: prints `ok`, or the evidence that a comparison would lack now.

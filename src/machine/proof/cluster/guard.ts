@@ -16,7 +16,7 @@ export interface Facts {
   readonly committed: number
   /** The highest block that the host knows of. */
   readonly highest: number
-  /** The guard has read DA since the boot. */
+  /** The guard has read DA since the boot. The model has no clock, so that comparison never lapses. */
   readonly isCompared: boolean
   readonly isStateInDoubt: boolean
   /** The running followers have shorter logs. */

@@ -90,6 +90,8 @@ export class ScriptedNode {
   namespace = `0x${Buffer.from(headers[0]?.namespace ?? '', 'base64').toString('hex')}`
   /** Null while DA does not answer. */
   onDa: readonly Blob[] | null = []
+  daHead = 1
+  moreFlags: readonly string[] = []
   /** Runs before each answer of its RPC, and for `/log-is-read`. */
   onAsked: (path: string) => void | Promise<void> = () => {}
   rpcPort = 0
@@ -120,6 +122,7 @@ export class ScriptedNode {
       `--evnode.da.address=${own}/da`,
       `--evm.eth-url=${own}/client`,
       `--evm.engine-url=${own}/client`,
+      ...this.moreFlags,
     ]
   }
 
@@ -227,9 +230,9 @@ export class ScriptedNode {
     ]
   }
 
-  /** DA has one block, which is fresh. */
+  /** DA's head is fresh, and each of its heights has the same blobs. */
   #daAnswer(body: string): object {
-    if (!body.includes('"blob.')) return { result: { header: { height: '1', time: new Date() } } }
+    if (!body.includes('"blob.')) return { result: { header: { height: `${this.daHead}`, time: new Date() } } }
     return body.includes('blob.GetAll') && this.onDa?.length
       ? { result: this.onDa }
       : refusal('blob: not found')
