@@ -4,6 +4,7 @@ import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
 import { membersAgree } from './rules/agreement.ts'
 import { sameChain, sameOnDa } from './rules/chains.ts'
+import { clockRules } from './rules/clock.ts'
 import { daRules } from './rules/da.ts'
 import { guardRules } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
@@ -48,6 +49,7 @@ const rules: readonly Rule[] = [
   membersAgree,
   ...upkeepRules,
   ...guardRules,
+  ...clockRules,
   ofCluster("the members' ports", 'onlyWarns', ({ ports }) => known(ports)),
   ofCluster("users' connections", 'onlyWarns', ({ users }) => known(users)),
   ofCluster("the hosts' updates", 'onlyWarns', ({ updates }) => known(updates)),
@@ -168,6 +170,7 @@ const order: readonly (Finding['id'] | 'restores files' | 'moves the lead' | 'an
   'signs-alone',
   'chain-forked',
   'chain-gone-back',
+  'chain-waits-for-clock',
   'members-unlisted',
   'not-a-member',
   ...hostCauses,

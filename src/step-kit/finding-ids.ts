@@ -14,6 +14,7 @@ export const findingIds = [
   'chain-down',
   'chain-forked',
   'chain-gone-back',
+  'chain-waits-for-clock',
   'client-address-not-http',
   'client-address-secret',
   'client-api-exposed',

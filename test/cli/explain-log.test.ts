@@ -44,6 +44,12 @@ test.each([
   expect(nextFor(cleanStop.replaceAll(/^(?=.)/gm, prefix))).toContain('the node was stopped cleanly')
 })
 
+test('a log of refused blocks from the future names the clock', () => {
+  const refused =
+    '3:04AM ERR failed to validate block error="invalid header: timestamp too far in future (header: 03:07, max allowed: 03:05)" component=syncer'
+  expect(nextFor(`${refused}\n`.repeat(56))).toContain('set the wrong clock right')
+})
+
 test('a log that ends with halted block production does not say that the node works', () => {
   const [block = ''] = cleanStop.match(/^.*produced block.*$/m) ?? []
   const halt =

@@ -11,6 +11,7 @@ import { type Build, buildText } from '../builds.ts'
 import { blockBelow, recipe } from '../documented.ts'
 import { types, writes } from '../fixes.ts'
 import { backUp, restore } from '../hosts/backups.ts'
+import { clockStages } from '../hosts/clock.ts'
 import { runCommandOnHost, specOf } from '../hosts/commands.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
@@ -148,10 +149,12 @@ journey(
       keepalived: onHosts(3, { intake }),
       outcomes: onHosts(3, { intake }),
       'slow-link': onHosts(3),
+      clock: onHosts(3, { intake }),
     },
   },
   (stage, setUp) => {
     if (setUp === 'outcomes') return outcomeStages(stage)
+    if (setUp === 'clock') return clockStages(stage)
     if (setUp === 'slow-link') return slowLinkStages(stage)
 
     if (setUp === 'keepalived')

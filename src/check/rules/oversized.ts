@@ -17,7 +17,7 @@ export const oversizedRules: readonly Rule[] = [
   }),
 ]
 
-/** What leaders that exit in turn look like. */
+/** What leaders that exit in turn, or a chain that waits, look like. */
 const effects: readonly Finding['id'][] = [
   'chain-down',
   'blocks-slow',
@@ -33,10 +33,16 @@ const effects: readonly Finding['id'][] = [
   'member-waits',
 ]
 
-/** Beside such a block its effects have no fix of their own, and `repair` refuses. */
+/** The blocks that no repair mends, and what to do about their effects. */
+const curesBehind: Partial<Record<Finding['id'], string>> = {
+  'block-too-large': 'fix block-too-large first, and then check again',
+  'chain-waits-for-clock': 'wait for the time that chain-waits-for-clock names, and then check again',
+}
+
+/** Beside such a block its effects have no fix of their own. */
 export function behindOversized(findings: readonly Finding[]): readonly Finding[] {
-  if (!findings.some(({ id, level }) => id === 'block-too-large' && level === 'blocks')) return findings
-  const cure = 'fix block-too-large first, and then check again'
+  const [cure] = findings.flatMap(({ id, level }) => (level === 'blocks' ? (curesBehind[id] ?? []) : []))
+  if (cure === undefined) return findings
   return findings.map((one) =>
     effects.includes(one.id) || one.cure.includes('evha repair') ? { ...one, cure } : one,
   )

@@ -87,7 +87,7 @@ hand_over() {
 seal() {
   local before until blocks
   tick 1
-  tick "$(seconds_of "${setting[node.scrape_interval]:-1s}")"
+  tick "$scrapeWait"
   for ((blocks = 0; blocks < sealedMax; blocks++)); do
     ask_height && before=$stored until=$((now + 2 * $(seconds_of "${setting[node.block_time]:-1s}") + (slowAge > 0 ? stallMax : 1))) || return
     while ask_height && ((stored == before && now <= until)); do tick 0.05 && note status "$now $stored -"; done
@@ -103,6 +103,7 @@ give_lead() {
   survey_at_once ${#peers[@]}
   choose_successor $((1 << 62)) "$survey" "$1" 100
   [ -n "$successor" ] || return 0
+  [[ $survey != *" ${claimant:-none} "* ]] || successor=$claimant
   echo "$successor" > "$volatile/successor"
   [ -z "${2:-}" ] || say "$2"
   hand_over
@@ -121,7 +122,7 @@ hand_over_for_da() {
 step_down() {
   close_intake
   give_lead $((leavesAt > 0))
-  [ -e "$volatile/stops" ] || { holdsUsers=0 leavesAt=0 pausedUntil=0 slowAge=0 && end_da_pause; }
+  [ -e "$volatile/stops" ] || { holdsUsers=0 leavesAt=0 pausedUntil=0 slowAge=0 claimant='' && end_da_pause; }
   rm -f "$volatile/stops"
 }
 

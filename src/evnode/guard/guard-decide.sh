@@ -5,7 +5,7 @@
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
 peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 slowMax=60 comparedMax=60
 # For the node's default DA; read_pace sets them for the member's.
-daBlock=6 finalWait=15 pausedMax=78 submitWait=36
+scrapeWait=1 daBlock=6 finalWait=15 pausedMax=78 submitWait=36
 
 # Sets $action to a function of guard-act.sh or guard-finality.sh, or to `none`; and $why.
 decide() {
@@ -17,6 +17,8 @@ decide() {
     follower:*) action=forbid ;;
     *) if ((hasAnswered)); then without_rpc; else before_rpc; fi ;;
   esac
+  # No restart shortens that wait. A member that hangs is ended all the same, because the chain will need it.
+  if waits_for_clock && [[ $action == @(end|end_stale|end_stalled|end_behind|end_unread) ]]; then action=none; fi
 }
 
 choose() { action=$1 why=${2:-}; }
@@ -33,9 +35,14 @@ can_work() { [[ $disk != bad && $client != bad ]]; }
 # is_overdue TIME LIMIT: a restart does not help when the cause lies elsewhere, so each one doubles the limit.
 is_overdue() { (($1 > $2 << stalls)); }
 
+# The Raft log has a block from the future, and this member's clock is not the odd one. The node refuses a block that is a minute ahead.
+waits_for_clock() { [ "$clock" != other ] && ((clockWait > 0)) && { [ "$role" = leader ] || ((clockWait > 60)) || ! blocks_come; }; }
+
 # Sets $doubt to what speaks against a signature of this member, or to ''.
 find_doubt() {
-  if ((!isLogRead)); then doubt=log-unread
+  if ((hasClockJumped)); then doubt='clock-ahead'
+  elif ((clockWait > 0)); then doubt='block-ahead'
+  elif ((!isLogRead)); then doubt=log-unread
   elif ((highest > (logged > 0 ? logged : stored))); then doubt=gone-back
   elif ((isStateInDoubt)); then doubt='state-in-doubt'
   elif ((!isCompared)); then doubt='da-unread'
@@ -72,12 +79,17 @@ is_late_to_lead() { is_overdue "$roleAge" $((isLogged ? stallMax : peerWait + bl
 
 as_held_leader() {
   find_doubt
-  if ((!isOwnTerm)); then
+  if ((hasClockJumped)); then
+    # The other clocks may jump too, and the node moves its newest transactions to its disk.
+    ((jumpAge <= scrapeWait + 1)) || choose leave_for_clock
+  elif ((!isOwnTerm)); then
     ((roleAge < silenceMax)) || choose end 'This member was elected, and its Raft log does not show that.'
   elif ((hasSigned)); then
     # A guard that is installed beside a working leader has not held it.
     if ((wasHeld)); then choose stop_for_leak "This member has signed block $logged while its guard forbade that."; else choose allow; fi
   elif ((isProving)); then as_proving_leader
+  # Behind `level` the node would begin a block, and keep it with a time that is too early.
+  elif waits_for_clock; then return 0
   elif is_safe_signer; then choose allow
   elif [ "$hold" = all ]; then
     # That filter holds only one term, so the member must be out of elections first.
@@ -192,6 +204,7 @@ as_leader() {
     choose end_stalled "This member leads, and its leader's part has failed to start."
   elif ((!isDaPaused)) && is_too_slow && may_leave_slow_lead; then choose leave_slow_lead
   elif ((isDaPaused)) || is_finality_stuck; then as_stuck_leader
+  elif ((hasClaimant && isCalm)) && has_budget; then choose return_lead
   elif ! makes_no_block || stalls_for_others; then return 0
   elif ((!waitsForKms)) || may_give_up_on_kms; then
     choose end_stalled "This member leads, and has made no block for $idle s."
@@ -294,6 +307,8 @@ decide_candidacy() {
   find_goal
   if [[ $role == leader || $hold == level ]]; then absent=${doubt:-held}
   elif ! can_work && ((!isCalm && idle < peerWait)); then absent=cannot-work
+  elif [[ $doubt == @(clock-ahead|block-ahead) ]]; then absent=$doubt
+  elif [ "$clock" = other ] && ((isCalm || idle < peerWait)); then absent='clock-differs'
   elif ((isStateInDoubt)); then absent='state-in-doubt'
   elif is_known_sound; then return 0
   elif ((!hasAnswered)); then leads_first || absent=starts

@@ -94,6 +94,15 @@ initial_facts() {
   spent=0           # those of the last hour that no fault explains
   explained=0       # those that the election of this term explains
 
+  # The clock of its host
+  clock=unknown     # same, other or unknown: whether a quorum has its time
+  hasClockJumped=0  # ahead, and no quorum has the new time
+  jumpAge=0         # since then
+  loggedTime=0      # of the last block in the Raft log
+  clockWait=0       # until that time
+  claimsLead=0      # it has lost the lead by a jump, and can take it back
+  hasClaimant=0     # a peer is in that state
+
   # Its peers
   agreed=''         # a digest of this member's settings in which they must agree; '' while it is unknown
   voters=0          # those that vote

@@ -8,6 +8,8 @@
 #   hasReadDa  other guards learn that its DA-included height rises
 #   hasReadAll other guards learn that it has read all that is submitted
 #   agreed     unless it is empty, other guards learn whether this member has their settings
+#   clockWindow  unless it is empty, other guards learn whether this member has their time
+#   claimsLead other guards learn that this member wants the lead back
 #   holdsUsers the proxies' check of this member fails, so they hold requests
 #   isCutOff   no other member's request arrives
 #   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
@@ -41,7 +43,7 @@ outgoing_rules() {
 }
 
 incoming_rules() {
-  local port addresses address
+  local port addresses address others
   is_of "$1" "$raftHost" || return 0
   # The port still accepts a connection, so `check` does not take this for a firewall.
   ((!isCutOff)) || rule "! -i lo -d $raftHost --dport $raftPort --tcp-flags PSH PSH $reset"
@@ -52,6 +54,11 @@ incoming_rules() {
   ((hasReadAll)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $readQuestion $reset"
   [ -z "${agreed:-}" ] ||
     rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $agreedQuestion -m string --algo kmp ! --hex-string $agreedQuestion$agreed $reset"
+  if [ -n "${clockWindow:-}" ]; then
+    printf -v others " -m string --algo kmp ! --hex-string $clockQuestion%08x" $((clockWindow - 1)) "$clockWindow" $((clockWindow + 1))
+    rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $clockQuestion$others $reset"
+  fi
+  ((!${claimsLead:-0})) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $queueQuestion $reset"
   # A proxy asks the node's RPC, or its forwarder (src/traffic/route-units.ts).
   for port in "$rpcPort" $((rpcPort <= 64535 ? rpcPort + 1000 : rpcPort - 1000)); do
     ((!holdsUsers)) || rule "-d $raftHost --dport $port $has \"/raft/node HTTP/1.1|0d0a|Host: node|0d0a|\" $reset"

@@ -6,7 +6,7 @@ has_lost_filter() { [ -z "$backend" ] && ((${isNewSecond:-0})) && ! iptables -w 
 
 # A firewall that is loaded again may have taken the rules away, or brought old ones back.
 keep_filter() {
-  local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $agreed $isCutOff $holdsUsers $admitted"
+  local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $agreed $clockWindow $claimsLead $isCutOff $holdsUsers $admitted"
   if ((now - filteredAt >= 10)) || has_lost_filter; then install_filter && filteredAt=$now || exit 1
   elif [ "$wanted" != "$filter" ]; then set_rules || exit 1; fi
   filter=$wanted

@@ -8,6 +8,7 @@
 . guard-finality.sh
 . guard-access.sh
 . guard-pace.sh
+. guard-clock.sh
 
 declare -A jobPid jobAt since
 
@@ -261,6 +262,7 @@ observe() {
   lasts ledAge "$hadLeader"
   age=$((now - beganAt)) idle=$((now - roseAt)) entryIdle=$((now - entryAt)) votesAge=$((now - votesAt))
   observe_finality
+  observe_clock
 }
 
 begin_observing() {
@@ -276,4 +278,5 @@ begin_observing() {
   number_in "$volatile/failures" && failures=$number
   begin_finality
   begin_pace
+  begin_clock
 }

@@ -3,10 +3,11 @@
 
 blockEntry=0 barrierEntry=4
 
-# raft_entries HEIGHT: prints `INDEX TYPE TERM HEIGHT` for each entry, the last one first, down to the first block at or below HEIGHT.
-# TERM is msgpack in hex. It exits 1 for a file that is damaged or too long, and 2 if the node wrote meanwhile.
+# raft_entries HEIGHT [WITH_TIME]: prints `INDEX TYPE TERM HEIGHT` for each entry, the last one first, down to the first block at or below HEIGHT.
+# WITH_TIME adds a block's seconds since the epoch. TERM is msgpack in hex.
+# It exits 1 for a file that is damaged or too long, and 2 if the node wrote meanwhile.
 raft_entries() {
-  RAFT_LOG=$raftDir/raft-log.db awk -v lowest="$1" '
+  RAFT_LOG=$raftDir/raft-log.db awk -v lowest="$1" -v withTime="${2:-}" '
     function fail() { exit 1 }
     function byte(at,   chunk, od, line, digits) {
       chunk = int(at / 4096)
@@ -34,13 +35,23 @@ raft_entries() {
       at += 6 + (kind == 196 || kind == 217 ? 1 : kind == 197 || kind == 218 ? 2 : kind == 198 || kind == 219 ? 4 : 0)
       if (byte(at) != 8) fail()
       for (scale = 1; byte(++at) >= 128; scale *= 128) { if (scale > 1e14) fail(); found += (byte(at) - 128) * scale }
+      afterHeight = at + 1
       return found + byte(at) * scale
+    }
+    function seconds(at,   tag, found, scale) {
+      while ((tag = byte(at++)) == 16 || tag == 24) while (byte(at++) >= 128) continue
+      if (tag == 34 && byte(at) == 32) { tag = byte(at + 33); at += 34 }
+      if (tag != 40) return 0
+      for (scale = 1; byte(at) >= 128 && scale < 1e18; scale *= 128) found += (byte(at++) - 128) * scale
+      return int((found + byte(at) * scale) / 1e9)
     }
     function entry(key, value, end,   termBytes, block) {
       if (hex(end - 6, 5) != "a454797065" || ++entries > 20000) fail()
       for (termBytes = 1; hex(end - 11 - termBytes, 5) != "a45465726d"; termBytes++) if (termBytes == 9) fail()
       block = byte(end - 1) == 0 ? height(value) : 0
-      printf "%.0f %d %s %.0f\n", big(key, 8), byte(end - 1), hex(end - 6 - termBytes, termBytes), block
+      printf "%.0f %d %s %.0f", big(key, 8), byte(end - 1), hex(end - 6 - termBytes, termBytes), block
+      if (withTime && block) printf " %.0f", seconds(afterHeight)
+      print ""
       return block > 0 && block <= lowest + 0
     }
     function walk(page, isRoot, depth,   flags, i, element, key, value) {
@@ -69,19 +80,19 @@ raft_entries() {
     }'
 }
 
-# summarize ENTRIES, which end with the last block. Sets $logged, $lastEntry and $blockEntryName; of the last term $lastTerm, $barriers,
+# summarize ENTRIES, which end with the last block. Sets $logged, $loggedTime, $lastEntry and $blockEntryName; of the last term $lastTerm, $barriers,
 # $hasSigned and $termIndex, its first entry. $committed is the last block that Raft has certainly committed: a leader begins a block
 # with a barrier, and only after Raft has committed its last block. A later leader's barrier proves nothing.
 summarize() {
-  local index type term height barrierTerm=''
-  lastEntry=${1%%$'\n'*} lastTerm='' blockEntryName='' logged=0 committed=0 barriers=0 hasSigned=0 termIndex=0
-  while read -r index type term height && [ -n "$height" ]; do
+  local index type term height time barrierTerm=''
+  lastEntry=${1%%$'\n'*} lastTerm='' blockEntryName='' logged=0 loggedTime=0 committed=0 barriers=0 hasSigned=0 termIndex=0
+  while read -r index type term height time && [ -n "$height" ]; do
     if [ "$term" = "${lastTerm:=$term}" ]; then
       termIndex=$index barriers=$((barriers + (type == barrierEntry))) hasSigned=$((type == blockEntry))
     fi
     ((type != barrierEntry)) || barrierTerm=$term
     ((type == blockEntry)) || continue
-    logged=$height committed=$((height - 1)) blockEntryName="$index $term"
+    logged=$height committed=$((height - 1)) blockEntryName="$index $term" loggedTime=${time:-0}
     [ "$barrierTerm" != "$term" ] || committed=$height
   done <<< "$1"
 }
@@ -89,7 +100,7 @@ summarize() {
 # The same for the member's log, where a snapshot counts too; also sets $snapshotted. It fails as raft_entries does.
 read_logged() {
   local entries code=0 file byte height shift
-  entries=$(raft_entries 1e18) || code=$?
+  entries=$(raft_entries 1e18 with-time) || code=$?
   summarize "$entries"
   snapshotted=0
   for file in "$raftDir"/snapshots/*[0-9]/state.bin; do

@@ -8,6 +8,10 @@ fitQuestion=evha-fit finalQuestion=evha-fit-da readQuestion=evha-fit-da-all
 soundQuestion=evha-sound
 # This one ends with the sender's $agreed, and the filter of a member with another one refuses it. A longer name would pass that filter.
 agreedQuestion=evha-as=
+# This one ends with a time, and the filter of a member with another time refuses it.
+clockQuestion=evha-at=
+# That of a member which wants the lead back refuses this one.
+queueQuestion=evha-queue
 packedNumber='([0-7].|cc..|cd....|ce.{8}|cf.{16})'
 
 # packed NUMBER: prints its msgpack in hex.

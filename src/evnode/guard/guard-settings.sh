@@ -62,6 +62,7 @@ read_pace() {
   # A leader submits once in its batch delay, and a submission takes a few blocks of DA.
   submitWait=$(seconds_of "${setting[da.batch_max_delay]:-0s}")
   submitWait=$(((submitWait > 0 ? submitWait : daBlock) + 5 * daBlock))
+  scrapeWait=$(seconds_of "${setting[node.scrape_interval]:-1s}")
   rest=$(seconds_of "${setting[node.block_time]:-1s}")
   blockWait=$((5 * rest))
   [ "${setting[node.lazy_mode]:-}" = true ] || return 0

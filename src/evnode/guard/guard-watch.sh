@@ -12,6 +12,7 @@ tick() {
   read -r now _ < /proc/uptime
   now=${now%.*}
   [ -e "/proc/$pid" ] || leave
+  hold_at_clock_jump
 }
 
 keep_notes() {
@@ -104,7 +105,7 @@ watch() {
     [[ -n $absent || $da != ok || $disk$client == *bad* ]] || isUnfit=0
     keep_filter
     ((!isNewSecond)) || keep_notes
-    if [[ $role == leader && $hold != none ]]; then tick 0.1; else tick 0.2; fi
+    if [ "$hold" = none ]; then doze; elif [ "$role" = leader ]; then tick 0.1; else tick 0.2; fi
   done
 }
 

@@ -398,7 +398,13 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /Permanent block validation error/,
     "this host's clock is behind the time of the last block",
-    'set the clock right (chrony or systemd-timesyncd), then restart the node',
+    "set the clock right (chrony or systemd-timesyncd), then restart the node. If this clock is right, the chain waits for that block's time",
+    false,
+  ),
+  entry(
+    /timestamp too far in future/,
+    "a block's time is more than a minute ahead of this host's clock, so the node does not store it",
+    "compare `date -u` on the members, and set the wrong clock right. If that was the leader's, the chain waits for the block's time: `evha check RUNBOOK` says until when",
     false,
   ),
   entry(

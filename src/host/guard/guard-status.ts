@@ -34,6 +34,8 @@ export interface GuardStatus {
   readonly isBudgetSpent: boolean
   /** What keeps its comparison with DA from believing DA; else ''. */
   readonly daLack: string
+  /** The time of the last block in the Raft log, while that is ahead of the host's clock. */
+  readonly clockWait?: { readonly untilMs: number; readonly leftMs: number } | undefined
   /** The last header that it has found on DA twice before its data. */
   readonly repeated: RepeatedHeader | null
 }
@@ -56,7 +58,7 @@ export const remediesMax = 3
 export async function guardStatusOn(context: CommonContext, host: Host): Promise<GuardStatus> {
   const { kept, volatile } = guardFiles(host.spec)
   const read = script(
-    `for name in status highest on-da actions said proof proof-for finality da-lack repeated republished; do
+    `for name in status highest on-da actions said proof proof-for finality da-lack repeated republished clock-wait; do
   if [ -e "$1/$name" ] && read -r line < "$1/$name"; then echo "$name $line"; fi
 done
 if [ -e "$1/leaked" ] || [ -e "$2/leaked" ]; then echo 'leaked yes'; fi
@@ -85,6 +87,9 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     agoMs: msSince(repeatedAt),
     isRepublished: value('republished') === block,
   }
+  const [leftMs = 0, untilMs = 0] = value('clock-wait')
+    .split(' ')
+    .map((seconds) => 1_000 * Number(seconds))
   return {
     silentMs: Number.isNaN(silentMs) ? null : silentMs,
     logged: Number(logged) || 0,
@@ -101,6 +106,7 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     healsWithinMs,
     isBudgetSpent,
     daLack: value('da-lack'),
+    clockWait: leftMs > 0 ? { untilMs, leftMs } : undefined,
     repeated: Number.isNaN(repeated.agoMs) ? null : repeated,
   }
 }

@@ -107,6 +107,42 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['it follows', 'role=follower', 'forbid'],
 ])
 
+table('the clock is ahead, or has been', member, action, [
+  ['it has just jumped', `${elected} hasSigned=1 wasHeld=0 hasClockJumped=1 jumpAge=2`, 'none'],
+  [
+    'no quorum follows the jump',
+    `${elected} hasSigned=1 wasHeld=0 hasClockJumped=1 jumpAge=3`,
+    'leave_for_clock',
+  ],
+  [
+    'a follower refuses blocks from the future',
+    'role=follower stored=90 behindAge=99 idle=99 clockWait=99',
+    'none',
+  ],
+  ['their time has come', 'role=follower stored=90 behindAge=99 idle=99 isCutOff=0 abstains=0', 'end_behind'],
+  [
+    'a stale leader could not take them either',
+    `${elected} stored=90 hold=level roleAge=99 clockWait=9`,
+    'none',
+  ],
+  ['its own clock is behind', `${elected} hold=level roleAge=4 clockWait=30 clock=other`, 'end'],
+  ['a member hangs meanwhile', 'role=closed hasProduced=1 quiet=9 clockWait=99', 'resign'],
+  ['a former leader wants the lead back', `${elected} hold=none isCalm=1 hasClaimant=1`, 'return_lead'],
+  ['that has failed too often', `${elected} hold=none isCalm=1 hasClaimant=1 spent=3`, 'none'],
+])
+
+table(
+  'a member stands for election, by its clock',
+  `${member} role=follower`,
+  'decide_candidacy; echo "$absent"',
+  [
+    ['it has the time of a quorum', 'isCalm=1 clock=same', ''],
+    ['its clock has jumped', 'idle=999 hasClockJumped=1', 'clock-ahead'],
+    ['it has booted with another time', 'isCalm=1 clock=other', 'clock-differs'],
+    ['the same, and nobody else leads', 'idle=40 clock=other', ''],
+  ],
+)
+
 table('a leader makes too few blocks', `${elected} hold=none hasProduced=1 slowAge=60 soundPeers=1`, action, [
   ['another member could serve', '', 'leave_slow_lead'],
   ['not for a minute yet', 'slowAge=59', 'none'],

@@ -40,6 +40,12 @@ test('it lists the entries from the last one down to a block', () => {
   expect(guard(logged)).toBe('0 35')
 })
 
+test('it reads the time of the last block', () => {
+  expect(guardOn(recorded('raft-log'))('read_logged; date -u -d "@$loggedTime" +%FT%T')).toBe(
+    '2026-11-25T20:09:08',
+  )
+})
+
 test('a log without blocks has height 0, and a finished snapshot counts when it is higher', () => {
   expect(guardOn(recorded('bootstrapped-log'))(logged)).toBe('0 0')
   const snapshots = { '2-9-1': [8, 0xac, 2], '2-12-2.tmp': [8, 0xff, 0x7f], '2-3-0': [8, 5] }

@@ -57,6 +57,8 @@ export class GuardedHost {
   #starts = 0
   #centiseconds = 100_000
   #sleep = 0
+  /** The time of the boot by the host's clock, in seconds since the epoch. */
+  bootedAt = 1_800_000_000
 
   /** Runs a scenario on a new host, and leaves nothing behind. */
   static async run(scenario: (host: GuardedHost) => Promise<void>, change: Change = (same) => same) {
@@ -199,6 +201,7 @@ export class GuardedHost {
   #setClock(centiseconds: number): void {
     this.#centiseconds = centiseconds
     this.write('uptime', `${(centiseconds / 100).toFixed(2)} 0.00`)
+    this.write('wall', this.bootedAt + this.uptime)
   }
 
   get #spec(): NodeSpec {

@@ -149,6 +149,17 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['watch', 'hold=none abstains=0', ':'],
     ['allow', 'rm -f "$volatile/held"', ':'],
   ],
+  clockJumps: [
+    ['tick', 'hold_at_clock_jump', ':'],
+    ['begin_clock', 'clockBase=$number', 'clockBase=0'],
+    ['compare_clocks', 'verdict=other', 'verdict=same; same=9'],
+    ['leave_for_clock', 'write_durably "$kept/queued" 1', ':'],
+  ],
+  allClocksJump: [['observe_clock', 'set_clock_base "$clockOffset"', ':']],
+  futureBlock: [
+    ['as_held_leader', 'waits_for_clock', 'false'],
+    ['read_logged', ' with-time', ''],
+  ],
   installedLate: [['watch', 'install_filter && remove_former_filter', ':']],
   single: [['', '[ ! -e "$singlePermit" ]', ':']],
 }

@@ -18,6 +18,8 @@ export function replaceOnce(text: string, old: string, replacement: string): str
 function inLockstep(program: string): string {
   const path = 'export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin\n'
   const withoutLimits = replaceOnce(program, 'read -r -t "$1" <&4', 'await_test "$1"')
+    .replace('then doze;', 'then tick 0.2;')
+    .replace("printf -v wall '%(%s)T' -1", () => 'read -r wall < "$HOST/wall"')
     .replaceAll('/proc/uptime', '"$HOST/uptime"')
     .replaceAll(/(\bread -r(?: -N \d+)?) -t \S+/g, '$1')
   return replaceOnce(withoutLimits, path, path + lockstep)

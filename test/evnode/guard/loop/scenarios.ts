@@ -112,6 +112,20 @@ async function expectDoubt(host: GuardedHost, doubt: string) {
 const electionsStarted = ({ node }: GuardedHost) =>
   node.peers.map(({ requests }) => requests.filter(({ type }) => type === 'timeoutNow').length)
 
+const clockQuestion = (seconds: number) =>
+  `evha-at=${Math.floor(seconds / 10)
+    .toString(16)
+    .padStart(8, '0')}`
+
+/** The clocks of the peers run on from this host's present time. */
+function peersKeepTime(host: GuardedHost) {
+  const { bootedAt } = host
+  for (const peer of host.node.peers)
+    peer.admits = ({ from }) =>
+      !from.id.startsWith('evha-at=') ||
+      [-10, 0, 10].some((off) => from.id === clockQuestion(bootedAt + host.uptime + off))
+}
+
 const scenario = (says: string, run: (host: GuardedHost) => Promise<void>) => ({ says, run })
 
 export const scenarios = {
@@ -565,6 +579,66 @@ export const scenarios = {
       await host.signalOfGuard()
       await host.toTheEnd()
       expect(electionsStarted(host)).toEqual([0, 1])
+    },
+  ),
+
+  clockJumps: scenario(
+    'a leader whose clock jumps ahead is held, and wants the lead back later',
+    async (host) => {
+      await leads(host)
+      peersKeepTime(host)
+      host.bootedAt += 200
+      await host.rounds(1)
+      host.leaked.clear()
+      expectHeld(host, abstaining)
+      await expectEnded(host, 'SIGTERM', 'has jumped 200 s ahead')
+      expect(electionsStarted(host)).not.toEqual([0, 0])
+      await start(host)
+      expect([host.absence, host.passing, host.has('lib/guard/queued')]).toEqual([
+        'clock-ahead',
+        abstaining,
+        true,
+      ])
+      host.bootedAt -= 200
+      await host.later(1)
+      expectHeld(host, standing)
+    },
+  ),
+
+  allClocksJump: scenario('a leader goes on when the clocks of its peers have jumped too', async (host) => {
+    await leads(host)
+    host.bootedAt += 200
+    peersKeepTime(host)
+    await host.rounds(4)
+    expectAllowed(host)
+    // Its own filter tells the others of the new time.
+    const asks = (seconds: number) =>
+      filterIn(host.path('tables'))({
+        ...host.node.packets.fromLeader,
+        payload: Buffer.from(clockQuestion(seconds)),
+      })
+    expect([-200, -10, 0, 10, 30].map((off) => asks(host.bootedAt + host.uptime + off))).toEqual([
+      false,
+      true,
+      true,
+      true,
+      false,
+    ])
+    expect([host.read('said'), await host.signalOfGuard()]).toEqual(['', null])
+  }),
+
+  futureBlock: scenario(
+    'a block from the future: the leader waits behind the filter until its time',
+    async (host) => {
+      host.node.blockSeconds = host.bootedAt + host.uptime + 200
+      await follows(host)
+      expect([host.absence, host.passing]).toEqual(['block-ahead', abstaining])
+      await host.elect()
+      for (const seconds of [1, 60, 100]) await host.later(seconds)
+      expectHeld(host, abstaining)
+      expect(host.read('run/guard/clock-wait').split(' ')[1]).toBe(String(host.node.blockSeconds))
+      await host.later(40)
+      expectAllowed(host)
     },
   ),
 

@@ -20,12 +20,26 @@ interface Entry {
   readonly term: number
   readonly kind: Kind
   readonly height?: number
+  readonly seconds?: number
 }
 
-const encoded = ({ index, term, kind, height = 1 }: Entry) =>
+/** The block's hash, and its time in nanoseconds. */
+const timeFields = (seconds?: number) =>
+  seconds === undefined
+    ? Buffer.alloc(0)
+    : Buffer.concat([
+        Buffer.of(34, 32),
+        Buffer.alloc(32, 0xff),
+        varintField(5, BigInt(seconds) * 1_000_000_000n),
+      ])
+
+const encoded = ({ index, term, kind, height = 1, seconds }: Entry) =>
   pack({
     AppendedAt: Buffer.alloc(15, 1),
-    Data: kind === 'block' ? Buffer.concat([varintField(1, height), Buffer.alloc(200, 0x20)]) : null,
+    Data:
+      kind === 'block'
+        ? Buffer.concat([varintField(1, height), timeFields(seconds), Buffer.alloc(200, 0x20)])
+        : null,
     Extensions: null,
     Index: index,
     Term: term,
@@ -87,6 +101,8 @@ export class ScriptedNode {
   storeAnswers = true
   /** Its last block was made after the guard's start. */
   hasNewBlock = false
+  /** The time of its next blocks, in seconds since the epoch. */
+  blockSeconds = 1
   namespace = `0x${Buffer.from(headers[0]?.namespace ?? '', 'base64').toString('hex')}`
   /** Null while DA does not answer. */
   onDa: readonly Blob[] | null = []
@@ -136,7 +152,7 @@ export class ScriptedNode {
       const place = { index: this.raft.lastIndex + 1, term: this.raft.term }
       const entry: Entry =
         typeof content === 'number'
-          ? { ...place, kind: 'block', height: content }
+          ? { ...place, kind: 'block', height: content, seconds: this.blockSeconds }
           : { ...place, kind: content }
       this.raft.entries.push(entry)
       this.#log?.append(entry.index, encoded(entry))
