@@ -49,7 +49,7 @@ export const guardRules: readonly Rule[] = [
         why:
           lack === 'no-openssl'
             ? 'the guard cannot publish a block again, and one forged header would keep this member from leading after a reboot of all hosts'
-            : 'after a reboot of all hosts this member could not lead',
+            : 'after a reboot of all hosts, or a minute without a leader, this member could not lead',
         cure: `${cureOfLack[lack] ?? 'read the log of its guard'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
         evidence: `the guard says ${lack}`,
       }),
@@ -187,9 +187,9 @@ function doubts({ spec, guard }: MemberSettings): Finding[] {
   ]
   if (guard.absent === 'da-unread')
     return held(
-      `the guard has not read DA since the host booted${guard.daLack === '' ? '' : `; ${lackInWords(guard.daLack)}`}`,
-      'only DA can show that the hosts were not restored from backups',
-      `wait, or bring its DA node back. If you know that no host was restored, on ${spec.name}: touch ${guardFiles(spec).volatile}/compared`,
+      `the guard has not read DA since the host booted, or for a minute without a leader${guard.daLack === '' ? '' : `; ${lackInWords(guard.daLack)}`}`,
+      'only DA can show that the hosts were not restored from backups, and that no recovery has continued the chain without them',
+      `wait, or bring its DA node back. If you know that neither has happened, on ${spec.name}: touch ${guardFiles(spec).volatile}/compared`,
     )
   if (guard.absent !== 'state-in-doubt') return []
   return held(

@@ -83,10 +83,22 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
   ],
   shortLog: [['observe_store', 'highest=$stored', ':']],
   daUnread: [
-    ['observe_each_second', 'exists isCompared compared', 'isCompared=1'],
+    ['observe_comparison', 'exists isCompared compared', 'isCompared=1'],
     ['compare_with_da', '{ note da-lack "$lack" && return 1; }', '{ : > "$volatile/compared" && return 1; }'],
   ],
-  daHigher: [['observe_each_second', 'highest=$number', ':']],
+  daHigher: [['observe_comparison', 'highest=$onDa', ':']],
+  leaderless: [
+    ['should_compare', ' || 2 * comparedAge > comparedMax', ''],
+    ['observe_comparison', 'isLive && idle == 0', 'isLive'],
+  ],
+  lapsed: [
+    ['observe_comparison', 'has_comparison_lapsed', 'false'],
+    ['observe_comparison', '((isCompared && number == 0)) || ', ''],
+  ],
+  lazy: [
+    ['observe_each_second', ' || 4 * comparedAge > comparedMax', ''],
+    ['hears_leader', ' && has_quorum', ''],
+  ],
   running: [
     ['keep_filter', '$hold $abstains', '$hold'],
     ['observe_store', ' && [[ $blockTime > $beganTime ]]', ''],

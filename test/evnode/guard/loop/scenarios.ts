@@ -64,6 +64,14 @@ async function follows(host: GuardedHost, past?: Past) {
   await start(host)
 }
 
+/** It has stored this block, which was made in its lifetime. */
+async function followsLive(host: GuardedHost, block: number) {
+  await follows(host, { logged: block - 1 })
+  host.node.hasNewBlock = true
+  await host.node.takeBlock()
+  await host.later(1)
+}
+
 async function leads(host: GuardedHost) {
   await follows(host)
   await host.elect()
@@ -359,6 +367,48 @@ export const scenarios = {
     await host.node.takeBlock()
     await host.later(1)
     expect([host.has('run/guard/compared'), host.passing]).toEqual([true, standing])
+  }),
+
+  leaderless: scenario(
+    'a member that hears no leader compares with DA again, and finds the blocks of a recovery',
+    async (host) => {
+      host.node.onDa = headers.slice(0, 4)
+      await followsLive(host, 4)
+      for (const seconds of [31, 1, 31, 1]) await host.later(seconds)
+      expect([host.absence, host.passing]).toEqual(['-', standing])
+      Object.assign(host.node, { onDa: headers, daHead: 2 })
+      for (const seconds of [31, 1]) await host.later(seconds)
+      await expectDoubt(host, 'gone-back')
+    },
+  ),
+
+  lapsed: scenario(
+    'without DA such a member signs for a minute, and later only when the operator says so',
+    async (host) => {
+      host.node.onDa = null
+      await followsLive(host, 548)
+      await host.later(50)
+      expect(host.passing).toEqual(standing)
+      // The time counts across its processes.
+      await host.stopGuard()
+      await start(host)
+      await host.later(10)
+      await expectDoubt(host, 'da-unread')
+      host.write('run/guard/compared', Buffer.alloc(0))
+      await host.later(1)
+      expectAllowed(host)
+    },
+  ),
+
+  lazy: scenario('on a lazy chain a quorum stands for the leader until a block is due', async (host) => {
+    host.node.onDa = null
+    host.node.moreFlags = ['--evnode.node.lazy_mode', '--evnode.node.lazy_block_interval=1h']
+    await followsLive(host, 548)
+    for (const seconds of [20, 1, 1, 20, 1, 1, 20, 1, 1]) await host.later(seconds)
+    expect(host.passing).toEqual(standing)
+    for (const peer of host.node.peers) peer.answers = false
+    for (const seconds of [1, 20, 1, 45]) await host.later(seconds)
+    await expectDoubt(host, 'da-unread')
   }),
 
   stateInDoubt: scenario(
