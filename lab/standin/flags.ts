@@ -61,7 +61,7 @@ export function checked({ name, type }: FlagSpec, value: string): string {
     uint: /^\d+$/,
     int: /^-?\d+$/,
     float: /^-?\d+(\.\d+)?$/,
-    duration: /^(0|[+-]?(\d+(\.\d*)?(ns|us|µs|ms|s|m|h))+)$/,
+    duration: /^(0|[+-]?((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+)$/,
     string: /^/,
     strings: /^/,
   }[type]

@@ -11,11 +11,15 @@ test.each([
   ['1h2m3.5s', 3_723_500],
   ['250µs', 0.25],
   ['-1s', -1000],
+  ['.5s', 500],
+  ['1m.5s', 60_500],
+  ['5.s', 5000],
+  ['+0', 0],
 ])('%s is %d ms', (text, ms) => {
   expect(durationMs(text)).toBeCloseTo(ms, 6)
 })
 
-test.each(['', 'soon', '5', '1 s', '1d', 's', '1s!'])('%j is not a duration', (text) => {
+test.each(['', 'soon', '5', '1 s', '1d', 's', '1s!', '.s', '.'])('%j is not a duration', (text) => {
   expect(durationMs(text)).toBeUndefined()
 })
 

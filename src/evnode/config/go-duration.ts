@@ -9,12 +9,15 @@ const unitsMs: Readonly<Record<string, number>> = {
   h: 3_600_000,
 }
 
+const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
+const wholeDuration = new RegExp(`^[+-]?(?:${part.source})+$`)
+
 /** Milliseconds of a Go duration (`1m0s`, `100ms`, `0s`); undefined for other text. */
 export function durationMs(text: string): number | undefined {
   const bare = text.trim()
-  if (bare === '0') return 0
-  if (!/^[+-]?(?:\d+(?:\.\d*)?(?:ns|us|µs|μs|ms|s|m|h))+$/.test(bare)) return undefined
-  const parts = [...bare.matchAll(/(\d+(?:\.\d*)?)(ns|us|µs|μs|ms|s|m|h)/g)]
+  if (/^[+-]?0$/.test(bare)) return 0
+  if (!wholeDuration.test(bare)) return undefined
+  const parts = [...bare.matchAll(part)]
   const total = parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (unitsMs[unit] ?? 0), 0)
   return bare.startsWith('-') ? -total : total
 }
