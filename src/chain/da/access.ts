@@ -92,7 +92,7 @@ const unfollowed = ({ spec, route }: DaAnswers): Finding =>
   blocks('da-ends-subscriptions', spec.name, {
     what: `DA on ${daHostPort(route)} ends every subscription, as the local DA does before v1.0.0`,
     why: 'a follower then reads nothing from DA, so its blocks never become final',
-    cure: `run the local DA of ${knownVersion} in its place, with its new image in Compose; it starts without the old blobs, so do that before you migrate`,
+    cure: `run the local DA of ${knownVersion} in its place. It starts without the old blobs, so do that before you migrate. For Compose, build its image: docker build -t local-da:${knownVersion} -f tools/local-da/Dockerfile https://github.com/evstack/ev-node.git#${knownVersion}`,
     evidence: 'blob.Subscribe, called from that host',
   })
 

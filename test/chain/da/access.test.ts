@@ -121,6 +121,16 @@ test.each<[string, Partial<DaClient>, string, RegExp]>([
   ])
 })
 
+test('the cure of an old local DA builds its image, because upstream publishes none', async () => {
+  const [found] = await findings(own, {
+    account: refused('method not found'),
+    endsSubscriptions: async () => true,
+  })
+  expect(found?.cure).toMatch(
+    /docker build -t local-da:(v\S+) -f tools\/local-da\/Dockerfile \S+ev-node.git#\1/,
+  )
+})
+
 test('only a host without a connection is sent to its firewall, and secrets in the URL are never shown', async () => {
   const addresses = [
     'http://192.0.2.31:1',
