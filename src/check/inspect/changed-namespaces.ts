@@ -11,13 +11,13 @@ import type { CommonContext, Host } from '../../step-kit/step.ts'
 
 const asNumber = (text: string) => (text === '' ? Number.NaN : Number(text.replace(/^\+Inf$/, 'Infinity')))
 
-/** The namespaces that such a migration may have made: a number, or the name of an alias. */
+/** The namespaces that such a migration may have made: a number, or the name of an alias. Digits too large for a float are text. */
 const suspects = (config: NodeConfig) =>
   Object.entries({
     [namespaceKeys.header]: config.daNamespace,
     [namespaceKeys.data]: config.daDataNamespace,
     [namespaceKeys.forced]: config.forcedInclusionNamespace,
-  }).filter(([, value]) => !Number.isNaN(asNumber(value)) || value.startsWith('*'))
+  }).filter(([, value]) => Number.isFinite(asNumber(value)) || value === '+Inf' || value.startsWith('*'))
 
 /** Compares a member's namespaces with the single sequencer's evnode.yaml, which its host keeps. */
 export async function changedNamespaces(

@@ -70,6 +70,8 @@ day('check names the namespace that the migration of an older evha has changed',
   expect(await changed('0123', '123')).toBe(`${start} 83 to 123`)
   expect(await changed('0123', '0123')).toBeUndefined()
   expect(await changed('0123', '7')).toBeUndefined()
+  // Too large for a float, so the node reads it as text.
+  expect(await changed('006465766e6574', '006465766e6574')).toBeUndefined()
 })
 
 day('check sees the store that a variable has moved', async (today) => {
