@@ -75,11 +75,9 @@ export function haproxyFindings(
   const found: Finding[] = []
   if (lacksLua)
     found.push(
-      (forWallets ? blocks : warns)('haproxy-without-lua', host, {
+      blocks('haproxy-without-lua', host, {
         what: 'its HAProxy is built without Lua',
-        why: forWallets
-          ? 'the proxy of an EVM chain is a Lua program'
-          : 'requests that wait during a reload of the proxy are refused after two minutes',
+        why: `the proxy of ${forWallets ? 'an EVM' : 'this'} chain is a Lua program`,
         cure: getHaproxy,
         evidence: 'haproxy -vv',
       }),

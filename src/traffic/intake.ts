@@ -14,10 +14,8 @@ import { holdsForNodes } from '../runbook/traffic.ts'
 import { orNull, stuck, until } from '../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../step-kit/step.ts'
 import { tellProxies } from './proxies.ts'
-import { holdMs, type Pace, single } from './proxy-config.ts'
+import { holdMs, lateMs, type Pace, queuedAfterMs, single } from './proxy-config.ts'
 import { askProxy, countFor, holdAt, type ProxyStatus, releaseAt } from './proxy-socket.ts'
-
-export type { Pace }
 
 /** What is about to stop. */
 export interface Stopping {
@@ -46,8 +44,6 @@ export const runningFirst = (running: readonly Host[], all: readonly Host[]): Ho
   ...new Set([...running, ...all]),
 ]
 
-/** The node's timer runs late by the time of its own work. */
-const lateMs = 150
 /** The hold begins this much earlier than it must, for the way to the proxy. */
 const wayMs = 100
 /** A request that takes longer is a subscription or a slow query, not a transaction. */
@@ -56,9 +52,6 @@ const underWayMaxMs = 2_000
 const blocksMax = 6
 /** On a slower chain the wait for the best moment would spend the budget of the window. */
 const timedBlockMaxMs = 3_000
-
-/** From a request to the moment from which the next block has its transaction (node.md: Queue). */
-const queuedAfterMs = ({ scrapeIntervalMs = defaultScrapeIntervalMs }: Pace) => scrapeIntervalMs + lateMs
 
 /** How long the producer usually runs on before its stop, at most. */
 export const sealingMs = (pace: Pace): number =>

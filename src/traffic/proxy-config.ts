@@ -1,13 +1,14 @@
 import { hostPort } from '../base/host-port.ts'
+import { shellFile } from '../base/shell-files.ts'
 import { transactionBytesMax } from '../evnode/blob-limit.ts'
-import type { Rise } from '../evnode/rpc/role-check.ts'
+import { defaultScrapeIntervalMs } from '../evnode/config/config.ts'
 import { leaderCheck, singleCheck } from '../evnode/rpc/role-check.ts'
 import type { HostPort } from '../runbook/words.ts'
 import type { SeenChain } from '../step-kit/facts.ts'
 
 /** A hold ends by itself after this time, so that a lost workstation leaves no user waiting. */
 export const holdMs = 15_000
-/** The proxy asks each node for its role this often, and a waiting request looks for a producer as often. */
+/** The proxy asks each node for its role this often. */
 export const pollMs = 200
 /** The same for the producer. HAProxy gives every check only this long to connect, so it must reach around the world. */
 const producerPollMs = 400
@@ -24,6 +25,13 @@ const singleMs = 900 + producerPollMs
 /** A member that closes its RPC during a check looks like a single sequencer, so a second check must agree. */
 const singleRise = 'rise 2 fastinter 50'
 
+/** What all proxies together give a node of the held requests, until a block has them. The rest of a blob is left for others' transactions. */
+export const portionBytes = 4 * 2 ** 20
+/** So much of a body surely fits into HAProxy's buffer, beside usual headers. */
+const seenBytesMax = 8_000
+/** The node's timer runs late by the time of its own work. */
+export const lateMs = 150
+
 /** The name under which the proxy knows the source while that is the single sequencer. No node can have it. */
 export const single = '_single'
 
@@ -39,13 +47,17 @@ export interface Target {
 
 export type Pace = Pick<SeenChain, 'blockTimeMs' | 'scrapeIntervalMs'>
 
+/** From a request to the moment from which the next block has its transaction (node.md: Queue). */
+export const queuedAfterMs = ({ scrapeIntervalMs = defaultScrapeIntervalMs }: Omit<Pace, 'blockTimeMs'>) =>
+  scrapeIntervalMs + lateMs
+
 export interface ProxyPlan {
   readonly chain: string
   readonly listen: HostPort
   readonly socket: string
   /** The path of the file with `startStates`. */
   readonly states: string
-  /** The path of the file with `waitProgram`. */
+  /** The path of the file with its program. */
   readonly lua: string
   readonly hasIpv6: boolean
   /** The single sequencer first. */
@@ -64,20 +76,12 @@ export interface ProxyPlan {
   readonly digest: string
 }
 
-/** A leader without a block for this long may hang, and would lose what it accepts. */
-const blockWithinMs = 5_000
-
 /** Only letters, digits and `_` may be in a variable's name. */
 const variableOf = (kind: string, name: string) =>
   `proc.${kind}_${name.replaceAll(/[^A-Za-z0-9]/g, (sign) => `_${sign.charCodeAt(0)}_`)}`
 
 /** The variable with the time at which the hold of a target began. */
 export const holdVariable = (name: string) => variableOf('hold', name)
-
-function riseOf({ name }: Target): Rise {
-  const rose = variableOf('rose', name)
-  return { led: variableOf('led', name), rose, hasRisen: within(rose, blockWithinMs) }
-}
 
 export const counters = ['since', 'held', 'longest', 'refused'] as const
 
@@ -99,9 +103,7 @@ global
   nbthread 1
 ${globals}  max-spread-checks 1
   hard-stop-after ${idleMs + waitMaxMs}
-.if feature(LUA)
   lua-load ${lua}
-.endif
   stats socket ${socket} mode 600 level admin expose-fd listeners
   server-state-file ${states}
   set-var proc.digest str(${digest})
@@ -136,46 +138,42 @@ export const countsHeld = `  http-after-response set-var(proc.held) var(proc.hel
  * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
  */
 export function proxyConfig(plan: ProxyPlan): string {
-  const { chain, socket, targets, isLazy } = plan
+  const { chain, socket, targets } = plan
   const bytesMax = transactionBytesMax(chain)
   const newest = `unix@${newestSocket(socket)}`
   const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
-  const rises = targets
-    .map(riseOf)
-    .map(({ led, rose }) => `  set-var ${led} int(0)\n  set-var ${rose} int(0)\n`)
-  return `${configHead(plan, rises.join(''))}
+  const unsized = `  acl sized req.hdr(content-length) -m found
+  acl streams req.hdr(transfer-encoding) -m found
+  acl streams req.ver 2.0`
+  return `${configHead(plan)}
   # A block with a larger transaction fits into no blob, and would end every leader.
   acl large req.hdr_val(content-length) gt ${bytesMax}
-.if feature(LUA)
-  http-request set-var(txn.most) int(${bytesMax}) if large
   http-request use-service lua.too_large if large
-.else
-  http-request deny deny_status 413 if large
-.endif
-${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
+${lines(({ name }) => `  acl open srv_is_up(chain/${name})`)}
   http-request set-var(txn.came) date(0,ms) unless open
   http-response set-var(txn.answered) bool(true) unless { be_name counted } { status 503 }
   acl held var(txn.came) -m found
   http-after-response set-var(proc.refused) var(proc.refused),add(1) unless { var(txn.answered) -m found } || { status lt 500 }
 ${countsHeld}
   default_backend chain
-.if feature(LUA)
 .if version_atleast(2.6)
-  use_backend counted if { req.hdr(transfer-encoding) -m found }
+${unsized}
+  use_backend counted if streams !sized
 
-# A body in chunks names no length, so it is counted on its way.
+# A body in chunks names no length, so it goes through the frontend that counts it.
 backend counted
   mode http
   option abortonclose
-  filter lua.limit_body ${bytesMax}
   server _newest ${newest}
-.endif
 .endif
 
 # After a reload the old process checks no node any more. It hands its requests to the newest one here.
 frontend handed-over
   mode http
   bind ${newest} mode 666
+.if version_atleast(2.6)
+  filter lua.count_body
+.endif
   default_backend chain
 
 backend chain
@@ -188,76 +186,47 @@ backend chain
   option redispatch 1
   retries ${waitMaxMs / connectMs}
 ${lines(({ name, application }) => `  server ${name} ${address(application)} track role-${name}/rpc`)}
+${unsized}
+  http-request set-var(txn.bytes) req.hdr_val(content-length) if sized
+.if version_atleast(2.6)
+  http-request set-var(txn.chunked) bool(true) if streams !sized
+.else
+  # Nothing can count the chunks here, so a body that does not end within one buffer may have any size.
+  http-request wait-for-body time 10s at-least ${seenBytesMax} if streams !sized
+  http-request set-var(txn.bytes) req.body_len if streams !sized
+  http-request set-var(txn.bytes) int(${bytesMax}) if streams !sized { req.body_len ge ${seenBytesMax} }
+.endif
+  http-request lua.await_turn
+  http-request deny deny_status 503 unless { var(txn.ticket) -m found } || { stopping }
+  http-response lua.note_arrived if { var(txn.ticket) -m int gt 0 }
   use-server _newest if { stopping }
-.if feature(LUA)
-${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
-  http-request lua.await_producer "${targets.map(({ name }) => `role-${name}/rpc`).join(' ')}" unless open
-  http-request deny deny_status 503 unless open || { stopping }
   # A request whose node has just gone waits again from the start.
   server _newest ${newest} backup
-.else
-  # Nothing listens here: a request waits, and is tried again.
-  server _waiting 127.0.0.1:1 backup
-  server _newest ${newest} weight 0
-.endif
 
-${lines((target) => roleBackend(target, targets[0], (isSingle) => leaderCheck(isSingle, isLazy, riseOf(target))))}`
+${lines((target) => roleBackend(target, targets[0], leaderCheck))}`
+}
+
+/** The fields of a peer in Lua. HAProxy would take the end of an IPv6 address for a port. */
+export const luaPeer = (name: string, { host, port }: HostPort): string =>
+  `name = "${name}", host = "${host}${host.includes(':') ? ':' : ''}", port = ${port}`
+
+/** The program beside `proxyConfig`. Each part uses the local names of those before it. */
+export function nodeProgram({ chain, targets, isLazy, pace, proxies, place = 0 }: ProxyPlan): string {
+  // A faster chain counts as a usual one, so that most changes of its settings leave the proxy as it is.
+  const atLeastUsual = (ms = 0) => Math.max(ms, 1_000)
+  const queuedMs = queuedAfterMs({ scrapeIntervalMs: atLeastUsual(pace?.scrapeIntervalMs) })
+  return `-- Written by evha. The program of the proxy, and before it its settings.
+local single, waitMaxMs, transactionBytesMax = "${single}", ${waitMaxMs}, ${transactionBytesMax(chain)}
+local isLazy, blockMs, queuedAfterMs = ${isLazy}, ${atLeastUsual(pace?.blockTimeMs)}, ${queuedMs}
+local proxies, place, portionBytes = ${proxies}, ${place}, ${portionBytes}
+local nodes = {
+${targets.map(({ name, rpc }) => `  { ${luaPeer(name, rpc)} },`).join('\n')}
+}
+
+${['wire', 'producer', 'pace', 'bodies'].map((part) => shellFile(`proxy-${part}.lua`)).join('\n')}`
 }
 
 export const newestSocket = (socket: string): string => `${socket.replace(/\.sock$/, '')}.new`
-
-/**
- * HAProxy's own retries cannot notice a reload. Its truth values are numbers before version 3.1. A node never gets the end
- * of a body that the filter refuses, so it takes no transaction from it.
- */
-export const waitProgram = `-- Written by evha. A request waits here for a producer, or for a reload.
-local function is(value) return value == true or value == 1 end
-
-core.register_action("await_producer", { "http-req" }, function(txn, servers)
-  for _ = 1, ${waitMaxMs / pollMs} do
-    if is(txn.f:stopping()) then return end
-    for server in servers:gmatch("%S+") do
-      if is(txn.f:srv_is_up(server)) then return end
-    end
-    core.msleep(${pollMs})
-  end
-end, 1)
-
-local function too_large(most) return "no block can hold this transaction: the limit is " .. most .. " bytes\\n" end
-
--- Many clients read no answer until they have sent everything.
-core.register_service("too_large", "http", function(applet)
-  while #applet:receive(16384) > 0 do end
-  local body = too_large(applet:get_var("txn.most"))
-  applet:set_status(413)
-  applet:add_header("content-type", "text/plain")
-  applet:add_header("content-length", #body)
-  applet:start_response()
-  applet:send(body)
-end)
-
-if not core.register_filter then return end
-local Limit = { id = "evha's limit of a body", flags = filter.FLT_CFG_FL_HTX }
-Limit.__index = Limit
-function Limit:new() return setmetatable({ bytes = 0, most = self.most }, Limit) end
-function Limit:start_analyze(_, channel)
-  if not channel:is_resp() then filter.register_data_filter(self, channel) end
-end
-function Limit:http_payload(_, message)
-  self.bytes = self.bytes + #(message:body() or "")
-  if self.bytes > self.most then message:remove() end
-end
-function Limit:http_end(txn, message)
-  if message:is_resp() or self.bytes <= self.most then return end
-  txn:done({ status = 413, headers = { ["content-type"] = { "text/plain" } }, body = too_large(self.most) })
-end
-core.register_filter("limit_body", Limit, function(limit, words)
-  limit.most = tonumber(words[1])
-  return limit
-end)
-`
-
-export const nodeProgram = (_: ProxyPlan): string => waitProgram
 
 /**
  * Every target begins as down, in the format of `show servers state`. HAProxy would take it for up until its first check

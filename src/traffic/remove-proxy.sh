@@ -17,5 +17,5 @@ if systemctl --quiet is-active "$unit"; then
 fi
 systemctl disable --quiet "$unit"
 systemctl stop "$unit"
-rm -f -- "$socket" "$socket.run" "$@"
+rm -f -- "$socket" "$socket.run" "$socket.floor" "$@"
 systemctl daemon-reload

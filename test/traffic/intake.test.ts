@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodesContext } from '../../src/step-kit/step.ts'
-import { holdAndSeal, type Pace, withoutIntake, withWalletsAway } from '../../src/traffic/intake.ts'
+import { holdAndSeal, withoutIntake, withWalletsAway } from '../../src/traffic/intake.ts'
 import { holdVariable, single } from '../../src/traffic/proxy-config.ts'
 import { proxyPlace } from '../../src/traffic/route-units.ts'
 import { shimmedHost } from '../evm/shimmed-host.ts'

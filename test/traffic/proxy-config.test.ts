@@ -18,10 +18,10 @@ import { nodeIn } from '../host/locally.ts'
 
 import { haproxy } from './proxy-files.ts'
 import { host, proxyFor, served } from './real-proxy.ts'
+import { noSingle, Sequencer } from './sequencer.ts'
 
 describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
   test('a new proxy sends no request to a node that it has not checked', async () => {
-    const leader = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
     // A node that is off, behind forwarders: its check takes a second, and a request to it ends without an answer.
     const off = {
       rpc: await served(createServer((socket) => socket.resume())),
@@ -30,7 +30,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     const targets = [
       { name: single, ...off },
       { name: 'node-1', ...off },
-      { name: 'node-2', rpc: leader, application: leader },
+      await new Sequencer('node-2', true).run().start(),
     ]
     expect(await Promise.all(targets.map(await proxyFor(targets)))).toMatchObject(
       targets.map(() => ({ status: 200 })),
@@ -40,16 +40,8 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   test.each(['a length', 'chunks'])(
     'a body with %s reaches the leader only if a blob can hold it',
     async (kind) => {
-      const taken: number[] = []
-      const application = createHttp((asked, response) =>
-        text(asked).then(
-          ({ length }) => response.end(`taken ${taken.push(length)}`),
-          () => undefined,
-        ),
-      )
-      const rpc = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
-      const leader = { name: 'node-1', rpc, application: await served(application) }
-      const send = await proxyFor([{ ...leader, name: single }, leader])
+      const node = new Sequencer('node-1', true).run()
+      const send = await proxyFor([noSingle, await node.start()])
       await send()
       const post = async (bytes: number) => {
         const headers = kind === 'chunks' ? { 'transfer-encoding': 'chunked' } : { 'content-length': bytes }
@@ -61,30 +53,20 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       const most = transactionBytesMax('c')
       expect([await post(most + 1), await post(most), await post(5)]).toEqual([
         `413 no block can hold this transaction: the limit is ${most} bytes\n`,
-        '200 taken 2',
-        '200 taken 3',
+        '200 taken by node-1',
+        '200 taken by node-1',
       ])
-      expect(taken).toEqual(['a=b'.length, most, 5])
+      expect(node.taken).toEqual(['a=b'.length, most, 5])
     },
   )
 
   test('over two reloads, a waiting request and a connection that was idle for 11 s reach the next leader', async () => {
-    const cluster = { leader: 'node-1', checks: 0 }
-    const member = async (name: string) => ({
-      name,
-      application: await served(createHttp((_, response) => response.end(`taken by ${name}`))),
-      rpc: await served(
-        createHttp((_, response) => {
-          cluster.checks += 1
-          response.end(`{"is_leader":${cluster.leader === name}}`)
-        }),
-      ),
-    })
+    const [first, second] = [new Sequencer('node-1', true).run(), new Sequencer('node-2').run()]
     const leads = (name: string) => {
-      cluster.leader = name
-      return expect.poll(() => cluster.checks).toBeGreaterThan(cluster.checks + 30)
+      for (const one of [first, second]) one.leads = one.name === name
+      return expect.poll(() => first.checks, { timeout: 20_000 }).toBeGreaterThan(first.checks + 4)
     }
-    const send = await proxyFor([await member(single), await member('node-1'), await member('node-2')])
+    const send = await proxyFor([noSingle, await first.start(), await second.start()])
     await send()
     const kept = connect({ host, port: send.port })
     onTestFinished(() => void kept.destroy())
@@ -113,49 +95,32 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   test.each([false, true])(
     'requests wait for a leader that makes blocks, unless the chain is lazy (%s)',
     async (isLazy) => {
-      const node = { checks: 0, isReady: false }
-      const rpc = createHttp(({ url }, response) => {
-        if (url === '/raft/node') node.checks += 1
-        if (url === '/health/ready' && !node.isReady) response.statusCode = 503
-        response.end(url === '/health/ready' ? `${node.isReady ? '' : 'UN'}READY` : '{"is_leader":true}')
-      })
-      const application = createHttp((_, response) => response.end(node.isReady ? 'ready' : 'not ready'))
-      const off = { rpc: { host, port: 1 }, application: { host, port: 1 } }
-      const leader = { name: 'node-2', rpc: await served(rpc), application: await served(application) }
-      const waiting = (await proxyFor([{ name: single, ...off }, leader], { isLazy }))()
-      await expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(6)
+      const node = Object.assign(new Sequencer('node-2', true), { isReady: false })
+      const waiting = (await proxyFor([noSingle, await node.start()], { isLazy }))()
+      await expect.poll(() => node.looks, { timeout: 20_000 }).toBeGreaterThan(4)
       if (isLazy) await waiting
+      expect(node.taken).toHaveLength(isLazy ? 1 : 0)
       node.isReady = true
-      expect(await waiting).toMatchObject({ body: isLazy ? 'not ready' : 'ready' })
+      expect(await waiting).toMatchObject({ body: 'taken by node-2' })
     },
   )
 
   test('a leader that is never ready gets requests once its own height rises, with a state root of any size', async () => {
-    const node = { checks: 0, height: 7, leads: false }
-    const rpc = createHttp(({ url }, response) => {
-      if (url === '/health/ready') node.checks += 1
-      if (!node.leads) node.height += 1
-      const state = `{"state":{"chainId":"c-1", "lastBlockHeight":"${node.height}", "daHeight":"${node.checks}", "appHash":"${'a'.repeat(100_000)}"}}`
-      response.end(
-        { '/health/ready': 'UNREADY\n', '/raft/node': `{"is_leader":${node.leads}}` }[url ?? ''] ?? state,
-      )
-    })
-    const application = await served(createHttp((_, response) => response.end(String(node.height))))
-    const off = { name: single, rpc: { host, port: 1 }, application }
-    const waiting = (await proxyFor([off, { name: 'node-2', rpc: await served(rpc), application }]))()
-    const checked = () => expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(node.checks + 5)
-    await checked()
+    const node = Object.assign(new Sequencer('node-2'), { isReady: false, appHash: 'a'.repeat(100_000) })
+    node.run(() => !node.leads)
+    const waiting = (await proxyFor([noSingle, await node.start()]))()
+    const looked = (more: number) =>
+      expect.poll(() => node.looks, { timeout: 20_000 }).toBeGreaterThan(node.looks + more)
+    await looked(1)
     node.leads = true
-    await checked()
-    node.height = 1_000
-    expect(await waiting).toMatchObject({ body: '1000' })
+    await looked(5)
+    expect(node.taken).toEqual([])
+    node.makeBlock()
+    expect(await waiting).toMatchObject({ body: 'taken by node-2' })
   })
 
   test('a second hold of a run keeps its count; another run, or a reload, begins a new one', async () => {
-    const leader = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
-    const send = await proxyFor(
-      [single, 'node-1'].map((name) => ({ name, rpc: leader, application: leader })),
-    )
+    const send = await proxyFor([noSingle, await new Sequencer('node-1', true).run().start()])
     await send()
     const spec = nodeIn(dirname(send.socket))
     symlinkSync(send.socket, proxyPlace(spec, 'c').socket)
@@ -173,6 +138,12 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     const node = { checks: 0, closesAt: 0, isSingle: false, askedForRole: 0 }
     const rpc = createServer((socket) =>
       socket.once('data', (bytes) => {
+        // The proxy's program asks with POST, and its checks with GET.
+        if (String(bytes).startsWith('POST')) {
+          const { state } = new Sequencer('node-1')
+          const head = `HTTP/1.1 200 OK\r\nDate: ${new Date().toUTCString()}\r\nContent-Length: ${state.length}`
+          return void socket.end(`${head}\r\n\r\n${state}`)
+        }
         const paths = [...String(bytes).matchAll(/^GET (\S+)/gm)].map(([, path]) => path)
         if (paths[0] === '/health/live') node.checks += 1
         if (paths.includes('/raft/node')) node.askedForRole += 1

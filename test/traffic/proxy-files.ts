@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { HostPort } from '../../src/runbook/words.ts'
-import { proxyConfig, startStates, type Target, waitProgram } from '../../src/traffic/proxy-config.ts'
+import { nodeProgram, proxyConfig, startStates, type Target } from '../../src/traffic/proxy-config.ts'
 import { walletConfig, walletProgram } from '../../src/traffic/wallets/config.ts'
 
 export const haproxy = process.env['EVHA_HAPROXY_BIN'] ?? '/usr/sbin/haproxy'
@@ -11,6 +11,7 @@ export interface ProxyKind {
   readonly forWallets?: boolean
   readonly webSockets?: boolean
   readonly proxies?: number
+  readonly place?: number
   /** Changes the text of the program. */
   readonly edit?: (lua: string) => string
 }
@@ -20,7 +21,14 @@ export function writeProxyFiles(
   dir: string,
   listen: HostPort,
   targets: readonly Target[],
-  { isLazy = false, forWallets = false, webSockets = false, proxies = 1, edit = (lua) => lua }: ProxyKind,
+  {
+    isLazy = false,
+    forWallets = false,
+    webSockets = false,
+    proxies = 1,
+    place = 0,
+    edit = (lua) => lua,
+  }: ProxyKind,
 ) {
   const [file, socket, states, lua] = [
     join(dir, 'cfg'),
@@ -39,11 +47,12 @@ export function writeProxyFiles(
     isLazy,
     webSockets,
     proxies,
+    place,
     digest: 'd',
   }
   const config = (forWallets ? walletConfig : proxyConfig)(plan)
   writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
   writeFileSync(states, startStates(targets))
-  writeFileSync(lua, edit(forWallets ? walletProgram(targets, socket) : waitProgram))
+  writeFileSync(lua, edit(forWallets ? walletProgram(targets, socket) : nodeProgram(plan)))
   return { file, socket }
 }

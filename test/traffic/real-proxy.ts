@@ -54,5 +54,6 @@ export async function proxyFor(
     await sleep(500)
     return old.replace('Pid: ', '')
   }
-  return Object.assign(sendSoon, { reload, port, socket })
+  const listens = () => expect.poll(worker, { timeout: 20_000 }).toMatch('Pid')
+  return Object.assign(sendSoon, { listens, reload, port, socket })
 }

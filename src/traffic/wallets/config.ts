@@ -8,6 +8,7 @@ import {
   countsHeld,
   holdMs,
   holdVariable,
+  luaPeer,
   newestSocket,
   type ProxyPlan,
   roleBackend,
@@ -201,26 +202,25 @@ ${lines(targets, (target) => roleBackend(target, targets[0], followerCheck))}`
 }
 
 /** Each part uses the local names of those before it. */
-const parts = ['wire', 'heads', 'calls', 'survivor', 'finality', 'sends']
+const parts = ['wire', 'floor', 'heads', 'calls', 'survivor', 'finality', 'sends']
 
 /** `targets` begin with the single sequencer. */
 export function walletProgram([first, ...members]: readonly Target[], socket: string): string {
   const source = members.find(({ rpc }) => first !== undefined && address(rpc) === address(first.rpc))
   if (source === undefined) throw new Error('the single sequencer is one of the nodes')
-  // HAProxy would take the end of an IPv6 address for a port.
-  const peer = (name: string, { host, port }: Target['rpc']) =>
-    `name = "${name}", host = "${host}${host.includes(':') ? ':' : ''}", port = ${port}`
   return `-- Written by evha. The program of the wallets' proxy, and before it its settings.
 local single, holdMs, waitMaxMs, waitedInVain = "${single}", ${holdMs}, ${waitMaxMs}, ${waitedInVain}
 local newestSocket, smallBytes, requestBytesMax = "${newestSocket(socket)}", ${bytesMax.small - 1_000}, ${bytesMax.request}
+local floorPath = "${socket}.floor"
 local forbidden = { ${forbiddenPrefixes.map((prefix) => `"${prefix}"`).join(', ')} }
 local refusals = {
 ${lines(Object.entries(refusals), ([status, [code, message]]) => `  [${status}] = { ${code}, "${message}" },`)}
 }
-local source = { ${peer(source.name, source.rpc)} }
+local source = { ${luaPeer(source.name, source.rpc)} }
 local clients = {
-${lines(members, ({ name, application, rpc }) => `  { ${peer(name, application)}, node = { ${peer(name, rpc)} }, hold = "${holdVariable(name)}" },`)}
+${lines(members, ({ name, application, rpc }) => `  { ${luaPeer(name, application)}, node = { ${luaPeer(name, rpc)} }, hold = "${holdVariable(name)}" },`)}
 }
 
+${shellFile('proxy-wire.lua')}
 ${lines(parts, (part) => shellFile(`wallets-${part}.lua`))}`
 }

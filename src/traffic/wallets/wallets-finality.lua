@@ -40,6 +40,32 @@ local function counter_of(node, key)
   if status == 200 or status == 404 then return height_in(body) or -1 end
 end
 
+-- A store that was taken back keeps its submitted heights, and a single sequencer then makes other blocks below them.
+local function final_on(client)
+  if not isSingle then return client.node.submitted end
+  return client.name == source.name and math.min(client.node.submitted, client.node.included) or -1
+end
+
+local function height_on_da()
+  local height = -1
+  for _, client in ipairs(clients) do height = math.max(height, final_on(client)) end
+  return height
+end
+
+-- A chain may go on below the floor: a recovery has given blocks up, or the chain was begun anew. Reads would wait for blocks that never come.
+-- After a power cut the members lack their last blocks only until Raft or DA gives them back.
+local lackedMs, lackedMaxMs = nil, 60000
+local function restart_floor()
+  local highest = -1
+  for _, client in ipairs(clients) do
+    if not isSingle or client.name == source.name then highest = math.max(highest, client.node.stored or floor) end
+  end
+  lackedMs = highest < floor and (lackedMs or now()) or nil
+  if not (lackedMs and isSingle or is_overdue(lackedMs, lackedMaxMs)) then return end
+  keep_floor(highest, -1)
+  for _, client in ipairs(clients) do client.node.submitted, client.node.stored = -1, nil end
+end
+
 -- The submitted heights come from DA's answers to a leader, so no other writer can move them. A follower's included height
 -- proves nothing: another chain's blobs raise it, and stop it too (known-problems.md: 16).
 -- What a silent node has submitted is still on DA, so its last answers count until it gives others.
@@ -51,27 +77,27 @@ for _, client in ipairs(clients) do
     local data = headers and counter_of(node, "last-submitted-data-height")
     local included = data and counter_of(node, "d")
     if included then node.submitted, node.included = math.min(headers, data), included end
-    node.isAsked = true
+    local before = floor
+    local stored = (isSingle or top < floor) and stored_by(node)
+    -- The floor may have risen past an answer that was on its way.
+    node.stored, node.isAsked = stored and stored < before and stored or nil, true
+    restart_floor()
+    raise_floor(reached, math.min(reached, height_on_da()))
+    if shown then show(floor) end
     core.msleep(countersEveryMs)
   end, function() hang_up(node) end)
 end
 
--- A store that was taken back keeps its submitted heights, and a single sequencer then makes other blocks below them.
-local function final_on(client)
-  if not isSingle then return client.node.submitted end
-  return client.name == source.name and math.min(client.node.submitted, client.node.included) or -1
-end
-
 -- The final height, or nil while it is unknown. From now on reads go only to clients that have this block.
 local function show_final()
-  local cameMs, final = now(), -1
+  local cameMs = now()
   for _, client in ipairs(clients) do
     -- A new process has not heard everybody yet.
     while not (shown and client.node.isAsked) and age(cameMs) < 2 * patienceMs do core.msleep(10) end
-    final = math.max(final, final_on(client))
   end
+  local final = math.max(floor, math.min(height_on_da(), math.max(top, confirmed)))
   if final < 0 or shown == nil then return nil end
-  final = math.min(final, math.max(top, confirmed))
+  if final > floor then raise_floor(final, final) end
   show(final)
   return final
 end

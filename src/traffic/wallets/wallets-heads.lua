@@ -60,6 +60,7 @@ local function steer()
 end
 
 local function show(height, hash)
+  if height > reached then raise_floor(height, floor) end
   if height <= shown then return end
   shown, shownHash = height, hash
   steer()
@@ -87,7 +88,7 @@ local function judge()
   -- An empty client must not count as the head because it has answered first.
   for _, client in ipairs(clients) do if not client.isKnown then return end end
   -- The process before a reload may have shown any committed block.
-  shown = shown or math.max(top, confirmed)
+  shown = shown or math.max(top, confirmed, floor)
   for _, client in ipairs(clients) do
     if client.isOpen ~= is_current(client) then
       client.isOpen = not client.isOpen
@@ -144,10 +145,12 @@ local function ask_block(client, tag)
   return block, status
 end
 
+local function stored_by(node) return tonumber(ask(node, "/evnode.v1.StoreService/GetState", "{}"):match('"lastBlockHeight": *"(%d+)"') or "") end
+
 -- A single sequencer has no second client. Its store counts instead, and is asked before its client, which may have replaced a block.
 local function stored_by_single(client)
   if not isSingle or client.name ~= source.name or client.head and client.committed >= client.head.number then return -1 end
-  return tonumber(ask(source, "/evnode.v1.StoreService/GetState", "{}"):match('"lastBlockHeight": *"(%d+)"') or "") or -1
+  return stored_by(source) or -1
 end
 
 local function continues(client, old, new)
@@ -232,14 +235,14 @@ local function follow(client)
   client.loan = nil
 end
 
-local function is_up(name) return server("role-" .. name, "rpc"):get_stats().status:find("^UP") ~= nil end
 local function is_overdue(sinceMs, limitMs) return sinceMs ~= nil and age(sinceMs) > limitMs end
 
 -- Reads must not wait for ever for a block that was shown on the word of one client, and that no client has any more.
 -- While a client is silent that block may be a true one, which the others get after an election. So it is given more time.
+-- A block that DA has is a true one, however long that takes.
 local missedMs = nil
 local function forget_unconfirmed()
-  local heard, kept = 0, math.max(top, confirmed)
+  local heard, kept = 0, math.max(top, confirmed, floor)
   for _, client in ipairs(clients) do heard = heard + ((client.head or client.isAstray) and 1 or 0) end
   missedMs = shown and shown > kept and top >= 0 and (heard > 1 or isSingle) and (missedMs or now()) or nil
   if is_overdue(missedMs, heard == #clients and patienceMs or silenceMaxMs) then shown, shownHash = kept, nil end

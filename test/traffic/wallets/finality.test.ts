@@ -41,10 +41,15 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     expect(await final()).toBe(66_047)
     c.onDa = 66_048
     await expect.poll(final, soon).toBe(66_048)
-    // After a rollback only the single sequencer counts.
+    // A rollback keeps all blocks, whatever the single sequencer knows of DA.
     ;[a.role, a.state, a.stored, a.onDa] = ['single', 'up', 70_000, 500]
+    await readers('a')
+    await expect.poll(() => a.includedAsked, soon).toBeGreaterThan(a.includedAsked + 1)
+    expect(await final()).toBe(66_048)
+    // On a store that was taken back only the single sequencer counts.
+    a.stored = 600
     await expect.poll(final, soon).toBe(500)
-    a.onDa = null
+    ;[a.stored, a.onDa] = [400, null]
     await expect.poll(() => ask(finalBlock), soon).toMatchObject({ error: unknown })
   })
 
@@ -64,12 +69,32 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     // A foreign header has removed the mark of block 764 on both.
     b.counters = { submitted: 780, submittedData: 775, included: 763 }
     await expect.poll(final, soon).toBe(775)
-    // A single sequencer continues on a follower's store, or on one that was taken back.
-    ;[a.role, a.state, a.stored] = ['single', 'up', 800]
-    a.counters = { submitted: 667, submittedData: 667, included: 763 }
-    await expect.poll(final, soon).toBe(667)
+    // A single sequencer continues on a store that was taken back.
+    ;[a.role, a.state, a.stored] = ['single', 'up', 700]
     a.counters = { submitted: 667, submittedData: 667, included: 650 }
     await expect.poll(final, soon).toBe(650)
+    a.counters = { submitted: 667, submittedData: 667, included: 763 }
+    await expect.poll(final, soon).toBe(667)
+  })
+
+  test('head and finalized stay at a shown block that DA has, when its only client is silent, and in a new process', async () => {
+    // The proxy waits this long for a silent client before it forgets a block that only that one had.
+    const edit = (lua: string) => lua.replace('silenceMaxMs = 15000', 'silenceMaxMs = 1000')
+    const { a, b, c, result, proxy } = await cluster({ edit })
+    a.blocks = chainOf(4)
+    a.onDa = 2
+    await expect.poll(() => result(finalBlock), soon).toMatchObject({ number: '0x2' })
+    ;[a.state, a.role] = ['dead', 'down']
+    const heights = () =>
+      Promise.all([result(call('eth_blockNumber')), result(call('eth_getBalance', '0x01', 'finalized'))])
+    const waiting = [heights()]
+    await sleep(2_500)
+    waiting.push(heights())
+    await proxy.reload()
+    waiting.push(heights())
+    await sleep(1_000)
+    for (const one of [b, c]) one.blocks = chainOf(3)
+    expect(await Promise.all(waiting)).toEqual(times(3, () => ['0x2', '0x2']))
   })
 
   test('a client that lacks the included block is not asked for it', async () => {

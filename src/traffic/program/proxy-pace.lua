@@ -1,0 +1,136 @@
+-- Passes held requests on in their order, and no faster than blocks take them. A node puts its whole queue into one block, and
+-- if that block fits into no blob, no later block ever becomes final (node.md: Blob limit).
+-- So the proxy counts the bytes that it has passed on until a block has them. From a hold until its last request is in a block,
+-- that count stays within the proxy's share of one portion. At other times no request waits.
+
+local shareBytes = portionBytes // proxies
+-- A block adds up to five bytes to each transaction.
+local wrappingBytes = 5
+-- A body in chunks counts as this much until its end.
+local unsizedBytes = shareBytes // 16
+-- A request that has no answer after this time counts as arrived, so that a stalled sender holds up nobody for long.
+local arrivesWithinMs = 15000
+-- A waiting request looks this often. HAProxy does not say when it has ended one, so one that looks no more has lost its place.
+local lookMs, goneMs = 100, 2000
+-- A lazy chain makes no block for requests without a transaction. It has none if it rests for this long.
+local idleMs = queuedAfterMs + blockMs + 30000
+
+-- The bytes that no block may have yet. They are those of the tickets `underWay`, and those that have `arrived` at the node.
+-- The process before this one may have just passed on a whole share.
+local unsealed = shareBytes - shareBytes // 8
+local underWay, arrived = {}, { { bytes = unsealed, atMs = beganMs, isAssumed = true } }
+-- The ends of bodies go first, because the node has the rest of them already.
+local ends, requests = { first = 1, last = 0 }, { first = 1, last = 0 }
+local lastId = 0
+
+local function is_paced() return waitedMs + queuedAfterMs > drainedMs end
+
+local function note_arrived(bytes)
+  local last = arrived[#arrived]
+  if last and not last.isAssumed and now() <= last.atMs then
+    last.bytes = last.bytes + bytes
+  else
+    arrived[#arrived + 1] = { bytes = bytes, atMs = now() + 50 }
+  end
+end
+
+-- Without `isArrived` the ticket's bytes count no more.
+local function end_ticket(id, isArrived)
+  local ticket = underWay[id]
+  if ticket == nil then return end
+  underWay[id] = nil
+  if isArrived then note_arrived(ticket.bytes) else unsealed = unsealed - ticket.bytes end
+end
+
+-- On a lazy chain the block with these bytes may be the last, and begin too early to prove that it has them.
+local function is_sealed(entry)
+  if entry.atMs + queuedAfterMs <= drainedMs then return true end
+  local restedMs = age(math.max(movedMs, entry.atMs))
+  return isLazy and producer ~= nil and restedMs > (grewMs > entry.atMs and queuedAfterMs + blockMs + 1000 or idleMs)
+end
+
+-- A request above the share goes alone. Two of those could fill a blob, so the proxies take turns by the producer's clock.
+local function is_own_turn()
+  local turnMs, clockMs = queuedAfterMs + blockMs + 2000, now() + producer.offsetMs
+  return proxies == 1 or clockMs // turnMs % proxies == place and clockMs % turnMs < 1000
+end
+
+local function fits(bytes) return unsealed + bytes <= shareBytes or unsealed == 0 and is_own_turn() end
+
+-- Returns whether the queue is empty.
+local function grant(queue)
+  while queue.first <= queue.last do
+    local ticket = queue[queue.first]
+    if age(ticket.lookedMs) > goneMs then
+      ticket.isDropped = true
+    elseif producer and fits(ticket.bytes) then
+      lastId = lastId + 1
+      ticket.id, ticket.grantedMs, underWay[lastId], unsealed = lastId, now(), ticket, unsealed + ticket.bytes
+    else
+      return false
+    end
+    queue[queue.first], queue.first = nil, queue.first + 1
+  end
+  return true
+end
+
+local function grant_all() return grant(ends) and grant(requests) end
+
+local function enqueue(queue, bytes)
+  local ticket = { bytes = bytes, lookedMs = now() }
+  queue.last = queue.last + 1
+  queue[queue.last] = ticket
+  grant_all()
+  return ticket
+end
+
+-- A hold counts from the moment of evha's order, before the program has noticed it.
+local function is_open(txn) return producer ~= nil and is(txn.f:srv_is_up("chain/" .. producer.name)) end
+
+-- Returns a function that says whether these bytes may pass now, by the id of their ticket. The id 0 needs no end.
+local function turn_for(queue, bytes)
+  local ticket = nil
+  return function(txn)
+    local isOpen = is_open(txn)
+    if isOpen and (bytes == 0 or ticket == nil and not is_paced()) then
+      unsealed = unsealed + bytes
+      note_arrived(bytes)
+      return 0
+    end
+    if bytes > 0 and (ticket == nil or ticket.isDropped) then ticket = enqueue(queue, bytes) end
+    if ticket and ticket.id then
+      if isOpen then return ticket.id end
+      end_ticket(ticket.id)
+      ticket = nil
+    end
+    waitedMs = now()
+    if ticket then ticket.lookedMs = waitedMs end
+  end
+end
+
+repeat_until_over(is_over, function()
+  for id, ticket in pairs(underWay) do
+    if age(ticket.grantedMs) > arrivesWithinMs then end_ticket(id, true) end
+  end
+  while arrived[1] and is_sealed(arrived[1]) do unsealed = unsealed - table.remove(arrived, 1).bytes end
+  grant_all()
+  core.msleep(50)
+end)
+
+-- HAProxy's own retries cannot notice a reload, so a request waits here. It has no ticket if it has waited in vain.
+core.register_action("await_turn", { "http-req" }, function(txn)
+  local cameMs, date = now(), txn.f:date(0, "ms")
+  -- Some applications take a transaction from the query.
+  local bytes = (txn:get_var("txn.bytes") or 0) + #(txn.f:query() or "")
+  local isChunked = txn:get_var("txn.chunked")
+  local turn = turn_for(requests, isChunked and (is_paced() or not is_open(txn)) and unsizedBytes or bytes > 0 and bytes + wrappingBytes or 0)
+  while age(cameMs) <= waitMaxMs and not is(txn.f:stopping()) do
+    local id = turn(txn)
+    if id then return txn:set_var("txn.ticket", id) end
+    txn:set_var("txn.came", date)
+    core.msleep(lookMs)
+  end
+end)
+
+-- This must not be a rule of `http-after-response`. HAProxy runs those within the filter's refusal, and Lua within Lua ends the process.
+core.register_action("note_arrived", { "http-res" }, function(txn) end_ticket(txn:get_var("txn.ticket"), true) end)
