@@ -179,8 +179,9 @@ function trafficText({ traffic, route, declinesProxy }: RunbookDraft, source: st
     (address, i) =>
       `#     - { name: full-${i + 1}, ssh: "root@${address.includes(':') ? `[${address}]` : address}", address: "${address}" }\n`,
   )
-  if (chosen !== undefined)
-    return `${chosen}# Name the hosts of your full nodes, so that their transactions reach whichever member leads:\n#   fullNodes:\n${hosts.join('')}`
+  const declined = `# You chose no proxy, so a wallet may get a receipt that is taken back (docs/wallets.md).\ntraffic:\n  proxies: []\n`
+  if (chosen !== undefined || declinesProxy)
+    return `${chosen ?? declined}# Name the hosts of your full nodes, so that their transactions reach whichever member leads:\n#   fullNodes:\n${hosts.join('')}`
   return `# found: ${clientPeers.length === 0 ? 'nobody' : 'these addresses'} connected to the P2P port of the execution client of ${source}
 # Name a host for HAProxy: wallets get one address that outlives ${source}, and shows only committed blocks.
 # Name the hosts of your full nodes, so that their transactions reach whichever member leads:

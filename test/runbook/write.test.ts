@@ -102,6 +102,14 @@ test('the traffic section works once its comment signs are gone', () => {
   expect(completed({ clientPeers }).hosts.map(({ address }) => address)).toEqual(['HOST', ...clientPeers])
 })
 
+test.each([{ port: 9090 }, { clientPeers: [] }])(
+  'the choice of no proxy is written down for %j',
+  (traffic) => {
+    const text = runbookText({ ...draft, traffic, declinesProxy: true })
+    expect(runbookFromText(text, 'x').traffic.isDeclined).toBe(true)
+  },
+)
+
 test.each([
   ['of init', runbookText(draft)],
   ['of the example', readFileSync(new URL('../../runbooks/single-to-ha.yaml', import.meta.url), 'utf8')],

@@ -54,14 +54,18 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
     cure: 'give them the addresses of the other members too, after the migration',
     evidence: talkers.join('; '),
   })
-  const found = (await warningsOf(context, node, ports)).map((one) => unlessChosen(context, one))
+  const { route, isDeclined } = context.runbook.traffic
+  const unchosen = node.hasClient && route === null && isDeclined !== true ? [withoutWallets(node.host)] : []
+  const found = [...unchosen, ...(await warningsOf(context, node, ports))].map((one) =>
+    unlessChosen(context, one),
+  )
   return [...found, ...(talkers.length === 0 ? [] : [listed])]
 }
 
-/** A migration does not make a cluster in which transactions strand, unless the runbook chooses that. */
+/** A migration does not make a cluster in which transactions strand or receipts are taken back, unless the runbook chooses that. */
 function unlessChosen({ runbook }: NodesContext, finding: Finding): Finding {
   if (finding.id !== 'no-proxy' || runbook.traffic.isDeclined === true) return finding
-  const cure = `${finding.cure}. If your own load balancer follows the leader, or you accept this, write instead: ${withoutProxy}`
+  const cure = `${finding.cure}. If your own load balancer does that, or you accept this, write instead: ${withoutProxy}`
   return { ...finding, level: 'blocks', cure }
 }
 
@@ -127,6 +131,16 @@ function withoutRoute({ spec }: Host, ports: Ports): Finding {
   })
 }
 
+const walletsRoute = 'traffic: { port: 8545, proxies: [{ name: proxy-1, ssh: root@HOST }] }'
+
+const withoutWallets = ({ spec }: Host): Finding =>
+  warns('no-proxy', spec.name, {
+    what: `wallets that ask the execution client of ${spec.name} may get receipts that are taken back`,
+    why: "a leader's client shows a block before Raft has committed it, and the next leader may replace that block",
+    cure: `let a proxy show only committed blocks, and point the wallets at it; write into the runbook: ${walletsRoute}`,
+    evidence: 'the runbook has no traffic.proxies',
+  })
+
 /** Who is connected to these ports, except the host itself and the proxies, in words; '' for nobody. */
 async function strangersAt(context: NodesContext, host: Host, intakes: readonly OpenPort[]): Promise<string> {
   const isProxy = ({ name }: { readonly name: string }) =>
@@ -160,7 +174,7 @@ async function directWallets(context: NodesContext, host: Host): Promise<Finding
       why: `while ${name} leads a cluster a reorg may undo a receipt that they got, and they lose service when its host fails`,
       cure: route?.forWallets
         ? `point them at port ${route.listen.port} of ${route.proxies.join(' or ')}`
-        : 'point them at a proxy; write into the runbook: traffic: { port: 8545, proxies: [{ name: proxy-1, ssh: root@HOST }] }',
+        : `point them at a proxy; write into the runbook: ${walletsRoute}`,
       evidence: 'the connections to its JSON-RPC and its WebSocket',
     }),
   ]

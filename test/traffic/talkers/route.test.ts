@@ -59,7 +59,7 @@ test('without a route the blocker names the address, the talkers and the lines t
   expect(await routeNotes(context)).toEqual([what])
 })
 
-test('ports that cannot be read block nothing, and a chain with clients gets no such warning', async () => {
+test('ports that cannot be read block nothing', async () => {
   expect(await checked(hostsWith(null, 'traffic: { proxies: [] }'))).toMatchObject([
     {
       level: 'warns',
@@ -67,7 +67,16 @@ test('ports that cannot be read block nothing, and a chain with clients gets no 
       evidence: expect.stringContaining('could not be read'),
     },
   ])
-  expect(await checked(hostsWith({ 9090: [] }), true)).toEqual([])
+})
+
+test('a chain with clients needs the same choice, and either line of the blocker makes it', async () => {
+  const found = await checked(hostsWith({ 9090: [] }), true)
+  expect(found).toMatchObject([
+    { id: 'no-proxy', level: 'blocks', what: expect.stringContaining('receipts') },
+  ])
+  const lines = found[0]?.cure.match(/traffic: .*?\] \}/g) ?? []
+  expect(lines).toHaveLength(2)
+  for (const line of lines) expect(await checked(hostsWith({ 9090: [] }, line), true)).toEqual([])
 })
 
 test('on a cluster another member is named only when somebody sends to it', async () => {
