@@ -41,15 +41,20 @@ export class Users {
   readonly #found = new Map<string, number[]>()
   #read = 0
 
-  /** `via` reaches the address from another network. */
-  constructor(txUrl: string, perSecond: number, via?: Open) {
+  /** `via` reaches the address from another network. Spaces fill each transaction up to `bytes`; the application keeps none of them. */
+  constructor(txUrl: string, perSecond: number, via?: Open, bytes = 0) {
     const { hostname, port, pathname } = new URL(txUrl)
     const [mark, beganMs] = [randomBytes(4).toString('hex'), performance.now()]
     const send = () => {
       // One key for all, because every header of this application holds its whole state.
       const body = `user=${mark}-${this.#sent.size}`
       const open = async () => connect({ host: hostname, port: Number(port) })
-      const answer = exchange(via ?? open, { method: 'POST', path: pathname, body, timeoutMs: answerMaxMs })
+      const answer = exchange(via ?? open, {
+        method: 'POST',
+        path: pathname,
+        body: body.padEnd(bytes),
+        timeoutMs: answerMaxMs,
+      })
       const isAccepted = answer.then((one) => {
         if (one.kind === 'answer' && one.status < 300) return true
         const how = one.kind === 'answer' ? `status ${one.status}` : one.kind
@@ -68,6 +73,11 @@ export class Users {
 
   stop(): void {
     clearInterval(this.#timer)
+  }
+
+  /** Waits until each request so far has its answer. */
+  async answered(): Promise<void> {
+    await Promise.all([...this.#sent.values()].map(({ isAccepted }) => isAccepted))
   }
 
   /** Stops sending and reads the blocks, from whichever of these nodes answers. */
@@ -134,7 +144,7 @@ export function contentOf(answer: Json): { timeMs: number; transactions: string[
   return {
     timeMs: Number(BigInt(header.timeNs) / 1_000_000n),
     transactions: (Array.isArray(listed) ? listed : []).map((one) =>
-      Buffer.from(String(one), 'base64').toString(),
+      Buffer.from(String(one), 'base64').toString().trimEnd(),
     ),
   }
 }

@@ -1,7 +1,7 @@
 // What users see of a migration and of its rollback: `script/bench users [ROUNDS] [--rates 10,200] [--members 3|5] [--later]`.
 // The chain has one full node, and HAProxy on the host of DA. evha and the hand-tuned script take turns, each on a new chain with
 // the same users. The script's migration is the baseline for both of evha's downtimes. With `--later` one more cluster gets two
-// later leaders by `evha restart`, and then three failovers by `evha drill`.
+// later leaders by `evha restart`, and then three failovers by `evha drill`. With `--outage` nobody migrates: see users-outage.ts.
 
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -16,6 +16,7 @@ import { counted, machine, medianOf } from './figures.ts'
 import { layFullNode } from './full-node.ts'
 import { judge } from './judge.ts'
 import { keepReport } from './kept-reports.ts'
+import { measureOutages } from './users-outage.ts'
 import { handTuned } from './ways.ts'
 
 const { values, positionals } = parseArgs({
@@ -24,6 +25,7 @@ const { values, positionals } = parseArgs({
     rates: { type: 'string', default: '10,200' },
     members: { type: 'string', default: '3' },
     later: { type: 'boolean', default: false },
+    outage: { type: 'boolean', default: false },
   },
 })
 if (values.members !== '3' && values.members !== '5') throw new Error('--members takes 3 or 5')
@@ -177,11 +179,15 @@ async function atRate(hosts: Hosts, rate: number): Promise<string[]> {
 }
 
 say(`${realNode ? 'The real node' : 'Stand-in nodes'}, ${members} members, blocks of 1 s, on ${machine()}\n`)
-say(
-  '| a second | through | sent | refused | lost | twice | longest wait, ms | gap, ms |\n|---|---|---|---|---|---|---|---|',
-)
-const goals: string[] = []
-await withArena(async (hosts) => {
-  for (const rate of values.rates.split(',').map(Number)) goals.push(...(await atRate(hosts, rate)))
-}, members)
-say(`\n| a second | figure | at most | seen | held |\n|---|---|---|---|---|\n${goals.join('\n')}`)
+async function compare(): Promise<void> {
+  say(
+    '| a second | through | sent | refused | lost | twice | longest wait, ms | gap, ms |\n|---|---|---|---|---|---|---|---|',
+  )
+  const goals: string[] = []
+  await withArena(async (hosts) => {
+    for (const rate of values.rates.split(',').map(Number)) goals.push(...(await atRate(hosts, rate)))
+  }, members)
+  say(`\n| a second | figure | at most | seen | held |\n|---|---|---|---|---|\n${goals.join('\n')}`)
+}
+
+await (values.outage ? withArena((hosts) => measureOutages(hosts, rounds), members) : compare())

@@ -1,0 +1,70 @@
+// `script/bench users [ROUNDS] --outage`: a single sequencer, and then the majority of its cluster, are stopped for 40 s without
+// a word to the proxy. Users send 256 KiB a second, so the proxy holds two blobs' worth.
+
+import { writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Users } from '../../lab/users/users.ts'
+import { connectOn } from '../hosts/connect.ts'
+import { addressOf, type Hosts } from '../hosts/hosts.ts'
+import { txUrl, withRoute } from '../hosts/users.ts'
+import { includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
+import { confirm } from '../site/site.ts'
+import { freshChain, outputOnHost, runbookOf } from './arena.ts'
+
+const awayMs = 40_000
+/** A node that ends loses what it has accepted and not sealed. A leader notices within this time that its majority is gone. */
+const noticedMs = 3_000
+/** Each makes 256 KiB a second. */
+const sizes = [64, 4, 256, 16, 1_024].map((kib) => kib * 2 ** 10)
+const say = (text: string) => process.stdout.write(`${text}\n`)
+
+async function outage(hosts: Hosts, running: readonly string[], away: readonly string[], bytes: number) {
+  const onEach = (verb: string) =>
+    Promise.all(away.map((host) => outputOnHost(hosts, host, `systemctl ${verb} ev-node`)))
+  const users = new Users(txUrl, 2 ** 18 / bytes, connectOn(hosts.dir, 'da', addressOf('da'), 9090), bytes)
+  let heldFromMs: number
+  try {
+    await sleep(3_000)
+    await onEach('stop')
+    heldFromMs = Date.now() + (running.length > away.length ? noticedMs : 0)
+    await sleep(awayMs)
+    await onEach('start')
+    await makesBlocks(hosts, ...running)
+    // New requests arrive while the held ones go on.
+    await sleep(10_000)
+  } finally {
+    users.stop()
+  }
+  await users.answered()
+  await sleep(3_000)
+  await includesHead(hosts, running)
+  await users.readFrom(connectOn(hosts.dir, 'node-1', '127.0.0.1', 7331))
+  const { sent, refused, lost, longestWaitMs } = await users.count([])
+  const missed = users.missingAtMs.filter((atMs) => atMs >= heldFromMs).length
+  if (missed > 0) process.exitCode = 1
+  return [bytes, sent, missed, refused, lost, longestWaitMs]
+}
+
+/** Throws when the chain does not become final again. */
+export async function measureOutages(hosts: Hosts, rounds: number): Promise<void> {
+  writeFileSync(hosts.runbook, runbookOf(hosts))
+  await freshChain(hosts, 10)
+  await withRoute(hosts)
+  say(
+    '| away | bytes each | sent | sent after the stop, in no block | all refused | all accepted and lost | longest wait, ms | final |',
+  )
+  say(`|${'---|'.repeat(8)}`)
+  const round = async (k: number, running: readonly string[], away: readonly string[], what: string) =>
+    say(
+      `| ${[what, ...(await outage(hosts, running, away, sizes[k % sizes.length] ?? 0)), 'yes'].join(' | ')} |`,
+    )
+  for (let k = 0; k < rounds; k++) await round(k, ['node-1'], ['node-1'], 'the sequencer')
+  const ended = await hosts.evha('migrate', hosts.runbook, ...confirm(hosts, 'cutover', 'commit', 'finish'))
+  if (ended.code !== 0)
+    throw new Error(`evha migrate ended with ${ended.code}: ${ended.stdout}${ended.stderr}`)
+  for (let k = 0; k < rounds; k++) {
+    const leader = await leaderOf(hosts)
+    const followers = hosts.names.filter((host) => host !== leader)
+    await round(k, hosts.names, followers.slice(0, (hosts.names.length + 1) / 2), "the leader's majority")
+  }
+}
