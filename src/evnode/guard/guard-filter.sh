@@ -13,13 +13,16 @@
 #   holdsUsers the proxies' check of this member fails, so they hold requests
 #   isCutOff   no other member's request arrives
 #   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
+#   limitsSenders  of this host, only root and the node speak to the cluster's Raft ports
 . guard-iptables.sh
 . guard-raft-port.sh
+. guard-senders.sh
 
 sender=$raftHost:$raftPort
 [[ $raftHost != *:* ]] || sender="[$raftHost]:$raftPort"
 has='-m string --algo kmp --hex-string'
 begins='-m string --algo kmp --to 200 --hex-string'
+limitsSenders=0 nodeUsers='' hasOwnerMatch=1 hasSecurityTable=1
 
 rule() { printf -- '-A %s -p tcp %s\n' "$chain" "$1"; }
 
@@ -77,34 +80,85 @@ read_admitted() {
   { read -r -d '' admitted < "$kept/admitted"; } 2>/dev/null
 }
 
-# Replaces the rules of the member's chains at once. In the table raw no rule of a firewall can accept a packet first.
+# A firewall may accept a packet in the table filter before the member's chain sees it, and only that table can refuse one.
+# So the table security, which comes next, has the same rules, and drops what they would have refused.
+print_rules() {
+  printf '*raw\n:%s - [0:0]\n' "$chain"
+  ((!limitsSenders)) || sender_rules "$1"
+  outgoing_rules "$1"
+  printf 'COMMIT\n*filter\n:%s - [0:0]\n' "$chain"
+  incoming_rules "$1"
+  echo COMMIT
+  ((hasSecurityTable)) || return 0
+  printf '*security\n:%s - [0:0]\n' "$chain"
+  reset='-j DROP' incoming_rules "$1"
+  echo COMMIT
+}
+
+load_rules() {
+  local family
+  for family in $families; do print_rules "$family" | "$family$backend-restore" -w 5 --noflush || return 1; done
+}
+
+# Replaces the rules of the member's chains at once. A kernel that lacks one of two modules must not cost the cluster a member.
 set_rules() {
   local family
+  ((!limitsSenders)) || [ -n "$nodeUsers" ] || read_node_users
+  load_rules 2>/dev/null && return
+  for family in $families; do "$family$backend" -w 5 -t security -S INPUT > /dev/null 2>&1 || hasSecurityTable=0; done
+  load_rules 2>/dev/null && return
+  hasOwnerMatch=0
+  load_rules
+}
+
+# list_rules FAMILY: prints the rules that the kernel has in the member's chains, as comments. Where the jump to one of those chains is
+# missing, or comes after a rule of another program, it also prints the input for iptables-restore that mends this.
+list_rules() {
+  "$1$backend-save" 2>/dev/null | awk -v chain="$chain" '
+    /^[*]/ { table = $0; split("", hook); split("", jumps); split("", isLate); split("", hasOther) }
+    $1 == ":" chain { hook[table == "*raw" ? "OUTPUT" : "INPUT"] = chain }
+    $1 == ":" chain "-via" { hook["PREROUTING"] = chain "-via" }
+    $1 == "-A" && $2 ~ "^" chain "(-own|-via)?$" { print "#", table, $0 }
+    $1 == "-A" && $2 in hook {
+      if ($0 == "-A " $2 " -j " hook[$2]) { jumps[$2]++; isLate[$2] = hasOther[$2] }
+      else if (!/ -j evha-/) hasOther[$2] = 1
+    }
+    /^COMMIT/ {
+      for (from in hook) {
+        if (jumps[from] == 1 && !isLate[from]) continue
+        print table
+        while (jumps[from]-- > 0) print "-D", from, "-j", hook[from]
+        print "-I", from, "-j", hook[from]
+        print "COMMIT"
+      }
+    }'
+}
+
+install_filter() {
+  local family listed
+  hasOwnerMatch=1 hasSecurityTable=1
+  set_rules || return 1
   for family in $families; do
-    {
-      printf '*raw\n:%s - [0:0]\n' "$chain"
-      outgoing_rules "$family"
-      printf 'COMMIT\n*filter\n:%s - [0:0]\n' "$chain"
-      incoming_rules "$family"
-      echo COMMIT
-    } | "$family$backend-restore" -w 5 --noflush || return 1
+    listed=$(list_rules "$family")
+    [[ $listed != *COMMIT* ]] || "$family$backend-restore" -w 5 --noflush <<< "$listed" || return 1
   done
 }
 
-# for_each_hook COMMAND: calls it with the program, the table and the built-in chain.
-for_each_hook() {
-  local family
-  for family in $families; do "$1" "$family$backend" raw OUTPUT && "$1" "$family$backend" filter INPUT || return 1; done
-}
-hook() { "$1" -w 5 -t "$2" -C "$3" -j "$chain" 2>/dev/null || "$1" -w 5 -t "$2" -I "$3" -j "$chain"; }
+# unhook PROGRAM TABLE BUILT-IN CHAIN
 unhook() {
-  "$1" -w 5 -t "$2" -F "$chain" 2>/dev/null || return 0
-  "$1" -w 5 -t "$2" -D "$3" -j "$chain" 2>/dev/null
-  "$1" -w 5 -t "$2" -X "$chain"
+  "$1" -w 5 -t "$2" -F "$4" 2>/dev/null || return 0
+  while "$1" -w 5 -t "$2" -D "$3" -j "$4" 2>/dev/null; do :; done
+  "$1" -w 5 -t "$2" -X "$4"
 }
 
-install_filter() { set_rules && for_each_hook hook; }
-remove_filter() { for_each_hook unhook; }
+remove_filter() {
+  local family program
+  for family in $families; do
+    program=$family$backend
+    unhook "$program" raw OUTPUT "$chain" && unhook "$program" filter INPUT "$chain" && unhook "$program" security INPUT "$chain" &&
+      unhook "$program" raw OUTPUT "$chain-own" && unhook "$program" raw PREROUTING "$chain-via" || return 1
+  done
+}
 
 # The guard of evha 0.3.0 used the default tables.
 remove_former_filter() {

@@ -11,7 +11,7 @@ incoming_rules() { :; }
 choose_backend
 case $task in
   begin)
-    export -f remove_filter for_each_hook unhook
+    export -f remove_filter unhook
     export families backend chain
     setsid -f bash -c 'trap remove_filter EXIT; sleep 60' < /dev/null > /dev/null 2>&1
     install_filter

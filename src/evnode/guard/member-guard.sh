@@ -23,7 +23,7 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-stop.sh
 # holdDropInNames.recover in permit.ts
 recovery=93-evha-recover.conf
-hold=all abstains=1 isUnfit=1 fault='' hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 peers=()
+hold=all abstains=1 isUnfit=1 fault='' hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 limitsSenders=1 peers=()
 
 [[ $verb != try_da && $verb != *stop* ]] || { "$verb"; exit; }
 # `before` has just done more than that.

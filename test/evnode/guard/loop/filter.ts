@@ -8,18 +8,28 @@ export interface Packet {
   readonly to: string
   readonly port: number
   readonly payload: Buffer
+  /** The sender of an outgoing packet; the node's user by default. */
+  readonly user?: number
 }
 
 const headerBytes = 52
-const hooks = { out: { table: 'raw', builtIn: 'OUTPUT' }, in: { table: 'filter', builtIn: 'INPUT' } }
+const hooks = {
+  out: [['raw', 'OUTPUT']],
+  in: [
+    ['raw', 'PREROUTING'],
+    ['filter', 'INPUT'],
+    ['security', 'INPUT'],
+  ],
+} as const
+export const nodeUser = 990
 
 const bytesOf = (pattern: string) =>
   Buffer.concat(pattern.split('|').map((part, k) => Buffer.from(part, k % 2 === 1 ? 'hex' : 'latin1')))
 
 /** The rule's target for this packet, if it matches. The packet crosses a real network, and has data. */
-function targetOf(rule: string, { from, to, port, payload }: Packet): string | undefined {
+function targetOf(rule: string, { from, to, port, payload, user = nodeUser }: Packet): string | undefined {
   let [searched, target, isMatch] = [payload, '', true]
-  const options = /(! )?(--?[a-z-]+) (?:"([^"]*)"|(PSH PSH|\S+))|\S+/gi
+  const options = /(! )?(--?[a-z-]+)(?: "([^"]*)"| (PSH \S+|[^-\s]\S*))?|\S+/gi
   for (const [text, not, option, quoted, word] of rule.matchAll(options)) {
     const value = quoted ?? word ?? ''
     const holds = (isTrue: boolean) => {
@@ -34,6 +44,9 @@ function targetOf(rule: string, { from, to, port, payload }: Packet): string | u
     else if (option === '-d') holds(value === to)
     else if (option === '--dport') holds(Number(value) === port)
     else if (option === '-i' || option === '-o') holds(value !== 'lo')
+    else if (option === '--uid-owner') holds(Number(value) === user)
+    else if (option === '--socket-exists') holds(true)
+    else if (option === '--syn') holds(false)
     else if (option === '-j') target = value
     else if (!/^(-A|--algo|--reject-with|--tcp-flags)$/.test(option ?? ''))
       throw new Error(`the test's iptables does not know ${text} in: ${rule}`)
@@ -41,18 +54,24 @@ function targetOf(rule: string, { from, to, port, payload }: Packet): string | u
   return isMatch ? target : undefined
 }
 
-/** For IPv4. A packet must pass both the legacy tables and the default ones. */
+/** For IPv4. A packet must pass each table on its way, both among the legacy tables and the default ones. */
 export function filterIn(dir: string): (packet: Packet) => boolean {
-  const files = readdirSync(dir).map((name) => name.split('.'))
-  const chainsOf = ({ table, builtIn }: (typeof hooks)['in']) =>
-    files
-      .filter((parts) => parts[0]?.startsWith('iptables') && parts[1] === table && parts[2] === builtIn)
-      .map(([program, , , chain]) => readFileSync(join(dir, `${program}.${chain}`), 'utf8'))
-      .map((text) => new RegExp(`^\\*${table}\n(.*?)^COMMIT$`, 'ms').exec(text)?.[1]?.match(/^-A .*/gm) ?? [])
-  const chains = { in: chainsOf(hooks.in), out: chainsOf(hooks.out) }
+  const chains = new Map(
+    readdirSync(dir).map((name) => [name, readFileSync(join(dir, name), 'utf8').match(/^-A .*/gm) ?? []]),
+  )
+  const verdictOf = (table: string, chain: string, packet: Packet): string | undefined => {
+    for (const rule of chains.get(`${table}.${chain}`) ?? []) {
+      const target = targetOf(rule, packet)
+      if (target === 'RETURN') break
+      const verdict = target?.startsWith('evha-') ? verdictOf(table, target, packet) : target
+      if (verdict !== undefined) return verdict
+    }
+    return undefined
+  }
   return (packet) =>
-    chains[packet.way].every((rules) => {
-      const target = rules.map((rule) => targetOf(rule, packet)).find((one) => one !== undefined)
-      return target !== 'DROP' && target !== 'REJECT'
-    })
+    ['iptables', 'iptables-legacy'].every((program) =>
+      hooks[packet.way].every(
+        ([table, builtIn]) => (verdictOf(`${program}.${table}`, builtIn, packet) ?? 'ACCEPT') === 'ACCEPT',
+      ),
+    )
 }

@@ -19,7 +19,7 @@ import type { Duplex } from 'node:stream'
 import { guardFiles } from '../../../../src/host/guard/member-guard.ts'
 import type { NodeSpec } from '../../../../src/runbook/node-spec.ts'
 import { type Ended, outputOf } from '../../../output-of.ts'
-import { filterIn } from './filter.ts'
+import { filterIn, nodeUser } from './filter.ts'
 import { type Change, guardFor } from './program.ts'
 import { ScriptedNode } from './scripted-node.ts'
 
@@ -28,7 +28,7 @@ export type PacketName = keyof ScriptedNode['packets']
 const faked = [
   ...['systemctl', 'systemd-run', 'journalctl', 'logger', 'runuser', 'renice', 'docker'],
   ...['iptables', 'ip6tables'].flatMap((name) =>
-    ['', '-restore', '-legacy', '-legacy-restore'].map((end) => name + end),
+    ['', '-legacy'].flatMap((backend) => ['', '-restore', '-save'].map((end) => name + backend + end)),
   ),
 ]
 /** A leader executes and signs when a quorum has its second barrier (node.md: Raft log). */
@@ -231,6 +231,7 @@ export class GuardedHost {
       mkdirSync(this.path(dir), { recursive: true })
     for (const program of faked) this.fake(program)
     this.write(this.dropIn)
+    this.write('node-user', `User=${nodeUser}\nUID=[not set]`)
     const [files, texts] = [guardFiles(this.#spec), guardFor(this.#spec, change)]
     writeFileSync(files.program, texts.program)
     writeFileSync(files.values, `${texts.values}\n`)

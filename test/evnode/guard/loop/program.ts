@@ -20,6 +20,8 @@ function inLockstep(program: string): string {
   const withoutLimits = replaceOnce(program, 'read -r -t "$1" <&4', 'await_test "$1"')
     .replace('then doze;', 'then tick 0.2;')
     .replace("printf -v wall '%(%s)T' -1", () => 'read -r wall < "$HOST/wall"')
+    // The test's filter knows only IPv4.
+    .replaceAll('/proc/net/if_inet6', '"$HOST/ipv6"')
     .replaceAll('/proc/uptime', '"$HOST/uptime"')
     .replaceAll(/(\bread -r(?: -N \d+)?) -t \S+/g, '$1')
   return replaceOnce(withoutLimits, path, path + lockstep)

@@ -3,25 +3,41 @@
 name=${0##*/}
 echo "$name $*" >> "$HOST/calls"
 
-# A chain's rules are in the file PROGRAM.CHAIN. The file PROGRAM.TABLE.BUILT-IN.CHAIN is a jump to that chain.
+# The rules of a chain are the lines of the file PROGRAM.TABLE.CHAIN.
 load_rules() {
   tables=$HOST/tables/${name%-restore}
-  read -r table && read -r chain rest || exit 2
   case " $* " in *' --noflush '*) ;; *) rm -f "$tables".* ;; esac
-  exec > "$tables.${chain#:}"
-  printf '%s\n' "$table" "$chain $rest"
-  exec cat
+  while read -r verb chain rest; do
+    case $verb in
+      \**) table=${verb#?} && has_module "$table" || exit ;;
+      :*) : > "$tables.$table.${verb#:}" ;;
+      -A) case $rest in *'-m owner'*) has_module owner || exit ;; esac; printf '%s\n' "-A $chain $rest" >> "$tables.$table.$chain" ;;
+      -[DI]) change_chain -w 5 -t "$table" "$verb" "$chain" -j "${rest#-j }" || exit ;;
+    esac
+  done
+}
+
+has_module() { [ ! -e "$HOST/no-$1" ]; }
+
+save_rules() {
+  tables=$HOST/tables/${name%-save}
+  for table in raw filter security; do
+    echo "*$table"
+    for file in "$tables.$table".evha-*; do [ ! -e "$file" ] || echo ":${file##*.} - [0:0]"; done
+    for file in "$tables.$table".*; do [ ! -e "$file" ] || while read -r line; do printf '%s\n' "$line"; done < "$file"; done
+    echo COMMIT
+  done
 }
 
 # change_chain -w SECONDS -t TABLE VERB CHAIN [-j TARGET]
 change_chain() {
-  tables=$HOST/tables/$name
+  file=$tables.$4.$6
   case $5 in
-    -S | -X) ;;
-    -F) [ -e "$tables.$6" ] ;;
-    -C) [ -e "$tables.$4.$6.$8" ] ;;
-    -I) [ -e "$tables.$8" ] && : > "$tables.$4.$6.$8" ;;
-    -D) rm "$tables.$4.$6.$8" ;;
+    -S) has_module "$4" ;;
+    -F) [ -e "$file" ] && : > "$file" ;;
+    -X) ! grep -qs -e "-j $6\$" "$tables.$4".* && rm "$file" ;;
+    -I) [ -e "$tables.$4.$8" ] && rules=$([ ! -e "$file" ] || cat "$file") && printf '%s\n' "-A $6 -j $8" ${rules:+"$rules"} > "$file" ;;
+    -D) grep -qsx -e "-A $6 -j $8" "$file" && sed -i "0,/^-A $6 -j $8\$/{//d}" "$file" ;;
     *) exit 2 ;;
   esac
 }
@@ -32,12 +48,14 @@ case $name in
     case $name:$1 in
       *-restore:*) [ ! -e "$HOST/restore-fails" ] && load_rules "$@" ;;
       *:-V) echo 'iptables v1.8.9 (nf_tables)' ;;
-      *) change_chain "$@" ;;
+      *-save:*) save_rules ;;
+      *) tables=$HOST/tables/$name && change_chain "$@" ;;
     esac
     ;;
   systemctl)
     case $* in
       *MainPID,InvocationID) cat "$HOST/main-process" ;;
+      *User,UID*) cat "$HOST/node-user" ;;
       *NRestarts*) echo 0 ;;
       is-active*) echo active ;;
     esac

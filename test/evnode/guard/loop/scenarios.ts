@@ -1,9 +1,9 @@
 // The way to "may sign", judged by the packets that the guard's rules let pass, by its files and by its signals.
-import { readFileSync, utimesSync } from 'node:fs'
+import { readdirSync, readFileSync, utimesSync } from 'node:fs'
 import { expect } from 'vitest'
 import { varintField } from '../../../../src/evnode/wire.ts'
 import { headers } from '../fake-da.ts'
-import { filterIn } from './filter.ts'
+import { filterIn, nodeUser } from './filter.ts'
 import type { GuardedHost, PacketName } from './guarded-host.ts'
 
 const logFile = 'home/raft/raft-log.db'
@@ -77,6 +77,37 @@ async function leads(host: GuardedHost) {
   await host.elect()
   await host.rounds(1)
   expectAllowed(host)
+}
+
+/** Four rounds take 0.8 s. */
+async function undoesChanges(host: GuardedHost, program: string) {
+  await follows(host)
+  const own = readdirSync(host.path('tables')).find((name) => /^iptables.*[.]raw[.]evha-\d+$/.test(name))
+  const [chain, hook] = [`tables/${own}`, `tables/${program}.raw.OUTPUT`]
+  const acceptFirst = (file: string) =>
+    host.write(file, `-A ${file.split('.').at(-1)} -j ACCEPT\n${host.read(file)}`)
+  for (const change of [
+    () => host.flushTables(),
+    () => host.write(chain),
+    () => host.write(chain, host.read(chain).replaceAll(/.*Type[|]04.*\n/g, '')),
+    () => acceptFirst(chain),
+    () => acceptFirst(hook),
+    () => host.write(hook),
+    // A new guard loads its rules before it looks at them.
+    async () => {
+      await host.stopGuard()
+      host.write(hook)
+      await host.watch()
+    },
+  ]) {
+    await change()
+    expect(host.passing, String(change)).not.toEqual(standing)
+    await host.rounds(4)
+    expect(
+      host.passing.filter((name) => !/vote/i.test(name)),
+      String(change),
+    ).toEqual(abstaining)
+  }
 }
 
 /** A leader whose store lacks the last block of its log. */
@@ -542,20 +573,47 @@ export const scenarios = {
     },
   ),
 
-  lostFilter: scenario('rules that a firewall has flushed are back within ten seconds', async (host) => {
-    await follows(host)
-    host.flushTables()
-    await host.later(10)
-    expect(host.passing).toEqual(standing)
+  lostFilter: scenario('each change to the rules is undone within a second', (host) =>
+    undoesChanges(host, 'iptables-legacy'),
+  ),
+
+  lostDefaultFilter: scenario('so it is without the legacy tables', async (host) => {
+    host.write('no-legacy')
+    await undoesChanges(host, 'iptables')
   }),
 
-  lostDefaultFilter: scenario('without the legacy tables they are back in the next second', async (host) => {
-    host.write('no-legacy')
-    await follows(host)
-    host.flushTables()
-    await host.later(1)
-    expect(host.passing).toEqual(standing)
-  }),
+  behindAccept: scenario(
+    "incoming rules hold behind another program's accept rule, also without a guard",
+    async (host) => {
+      await hasFollowed(host)
+      await host.verb('before')
+      host.write(
+        'tables/iptables-legacy.filter.INPUT',
+        `-A INPUT -j ACCEPT\n${host.read('tables/iptables-legacy.filter.INPUT')}`,
+      )
+      expect(host.passing).toEqual(cutOff)
+    },
+  ),
+
+  senders: scenario(
+    "only root and the node's user speak to a Raft port, and no doubt about that cuts the node off",
+    async (host) => {
+      const speakers = async () => {
+        expect(await host.verb('before')).toMatchObject({ code: 0 })
+        expect(host.passing).toEqual(cutOff)
+        const passes = filterIn(host.path('tables'))
+        return [0, nodeUser, 1000].filter((user) => passes({ ...host.node.packets.heartbeat, user }))
+      }
+      await hasFollowed(host)
+      host.write('no-security')
+      expect(await speakers()).toEqual([0, nodeUser])
+      host.write('no-owner')
+      expect(await speakers()).toEqual([0, nodeUser, 1000])
+      host.delete('no-owner')
+      host.write('node-user', 'User=unknown-to-this-host')
+      expect(await speakers()).toEqual([0, nodeUser, 1000])
+    },
+  ),
 
   iptablesFails: scenario(
     'when iptables fails, the guard exits with a failure, and the member does not start',
