@@ -180,8 +180,8 @@ function clear(hosts: Hosts, host: string): Promise<string> {
     hosts,
     host,
     `systemctl disable -q ev-node 2>/dev/null; systemctl kill -s KILL ev-node 2>/dev/null; systemctl stop ev-node 2>/dev/null
-     rm -f ${unit}.d/94-evha-guard.conf; systemctl start evha-guard-ev-node 2>/dev/null; systemctl stop evha-guard-ev-node 2>/dev/null
-     rm -rf ${home} ${unit} ${unit}.d /etc/ev-node/member.* /var/lib/evha /run/evha /run/hand-tuned-*
+     rm -f /etc/systemd/system*/ev-node.service.d/94-evha-guard.conf; systemctl start evha-guard-ev-node 2>/dev/null; systemctl stop evha-guard-ev-node 2>/dev/null
+     rm -rf ${home} ${unit} ${unit}.d /etc/systemd/system.attached /etc/ev-node/member.* /var/lib/evha /run/evha /run/hand-tuned-*
      systemctl daemon-reload; systemctl reset-failed; install -d -m 755 /etc/ev-node
      journalctl -q --rotate; rm -f /var/log/journal/*/*@* /run/log/journal/*/*@*`,
   )

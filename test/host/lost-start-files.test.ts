@@ -62,6 +62,12 @@ test('a restore brings back content and mode, and keeps what was left', () => {
   ])
 })
 
+test('a restore brings back a directory that is gone, with its mode', () => {
+  const again = 'rm -r run/good; chmod 750 home/config; keep_good_copies'
+  const restored = 'lost; cat home/config/evnode.yaml; stat -c %a home/config'
+  expect(after(`${again}; rm -r home; evha restore > /dev/null; ${restored}`)).toEqual(['key: value', '750'])
+})
+
 test('an edited file gets a new copy once the node has started with it', () => {
   const edited = 'echo C=3 >> env; keep_good_copies; rm env; evha restore > /dev/null; cat env'
   expect(after(edited)).toEqual(['A=1', 'B=2', 'C=3'])

@@ -20,10 +20,14 @@ export const deadMan = [
   `${units}/evha-dead-man-ev-node.service`,
   `${units}/multi-user.target.wants/evha-dead-man-ev-node.service`,
 ]
+export const spareDir = `${units}.attached/ev-node.service.d`
 /** The files of a member's guard. */
 export const guard = [
   `${units}/evha-guard-ev-node.service`,
-  ...['94-evha-guard.conf', 'evha-guard.sh', 'evha-guard.values'].map((name) => `${unit}.d/${name}`),
+  `${unit}.d/94-evha-guard.conf`,
+  `${units}.attached`,
+  spareDir,
+  ...['94-evha-guard.conf', 'evha-guard.sh', 'evha-guard.values'].map((name) => `${spareDir}/${name}`),
 ]
 /** evha's drop-in. */
 export const permitDropIn = `${unit}.d/90-evha-permit.conf`

@@ -1,10 +1,12 @@
+import type { Command } from '../../base/command.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { duration } from '../../base/time-words.ts'
 import { keeperFile, writeDaStart } from '../../chain/da/start-height.ts'
 import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardSilenceMaxMs, remediesMax } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
-import { blocks, chooseCure, everyNode, type Finding, warns, whereIdle } from '../../step-kit/finding.ts'
+import { blocks, chooseCure, everyNode, type Finding, type Fix, warns, whereIdle } from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { MemberSettings } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
@@ -91,7 +93,7 @@ export const guardRules: readonly Rule[] = [
 /** A member with the files of a single sequencer gets its guard from `repair`. */
 function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSettings): Finding[] {
   if (guardDrift === null || damage === 'raft') return []
-  const { guard, dropIn } = guardFiles(spec)
+  const { guard, dropIn, spare } = guardFiles(spec)
   const { argv, stdin } = installGuard(spec)
   // The unit's other two scripts that run as root are of the same release as its guard.
   const keeper = keeperFile(spec)
@@ -113,10 +115,16 @@ function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSet
       fix: {
         commands: [argv, ...renewals],
         stdin: String(stdin),
-        undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
+        undo: `rm ${dropIn} ${spare}; systemctl daemon-reload; systemctl stop ${guard}`,
       },
     },
   ]
+}
+
+/** A guard also fails when its host has lost iptables or curl, and the installation brings those back. */
+function revival(spec: NodeSpec, start: Command): Fix {
+  const { argv, stdin } = installGuard(spec)
+  return { commands: [argv, start.argv], stdin: String(stdin), undo: `systemctl stop ${guardFiles(spec).guard}` }
 }
 
 /** A member without the guard's drop-in signs without a guard, and has its own finding. */
@@ -131,7 +139,7 @@ function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Fin
         cure: `on ${spec.name}: systemctl start ${guard}`,
         evidence: `${spec.unit} is active, and ${guard} is not`,
       }),
-      fix: { commands: [startUnit(guard).argv], undo: `systemctl stop ${guard}` },
+      fix: revival(spec, startUnit(guard)),
     },
   ]
 }
@@ -145,7 +153,7 @@ function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: 
     cure: 'evha check RUNBOOK --fix',
     evidence: `the guard was last active ${duration(silentMs)} ago`,
   })
-  return [{ ...finding, fix: { commands: [restartUnit(guard).argv], undo: `systemctl stop ${guard}` } }]
+  return [{ ...finding, fix: revival(spec, restartUnit(guard)) }]
 }
 
 function spentBudget({ spec, guard }: MemberSettings): Finding[] {

@@ -93,6 +93,12 @@ function nextAfter(
     : ['after these fixes, continue with:', command('check RUNBOOK')]
 }
 
+/** The same command would fail in the same way. */
+const afterFailedFix = (runbook: string, { stateDir }: SharedOptions) => [
+  'a fix has failed, and repeating it will not help. Remove the cause that its line `not fixed` names; then type:',
+  `  ${withRunbook('evha check RUNBOOK', runbook, stateDir)}`,
+]
+
 async function watch(runbook: string, shared: SharedOptions, everyMs: number): Promise<Result> {
   const last = await watchCheck(runbook, shared, everyMs, (report) => told(report, shared).text)
   return { exitCode: last === null ? 130 : exitOf(last), json: null, text: '' }
@@ -125,9 +131,10 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
     if (uncured === null) talk([...doneFixLines(fixed.done, palette, width), ''])
     const failed = uncured !== null || fixed.done.some((one) => one.failed !== null)
     const exitCode = failed && result.exitCode === 0 ? 1 : result.exitCode
+    const next = failed ? afterFailedFix(runbook, shared) : nextAfter(report, runbook, shared)
     const last =
       uncured === null
-        ? [...unknownCureSentences(fixed.cure).map(printable), ...nextAfter(report, runbook, shared)]
+        ? [...unknownCureSentences(fixed.cure).map(printable), ...next]
         : failureLines(uncured, palette, width)
     return { ...result, exitCode, json, last }
   }

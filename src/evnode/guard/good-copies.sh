@@ -22,7 +22,7 @@ list_named_paths() {
       grep -soE '[ "][.]?/[^ ":]+' "${path%/*}/docker-compose.yml" | cut -c 2- | sed "s|^[.]/|${path%/*}/|"
     fi
   done
-  printf '%s\n' "${dropIns%.d}" "${dropIns%/*}/evha-guard-$unit" "$dropIns/evha-guard.values" "$home/config/evnode.yaml"
+  printf '%s\n' "${dropIns%.d}" "${dropIns%/*}/evha-guard-$unit" "${dropIns%/*}.attached/$unit.d/evha-guard.values" "$home/config/evnode.yaml"
 }
 
 # Without the system's programs, and without what changes or goes by itself.
@@ -75,13 +75,20 @@ list_untried() {
   done
 }
 
+# copy_dirs DIR: a directory may be lost with its files, so its copy has its owner and mode too.
+copy_dirs() {
+  [ -n "$1" ] || { mkdir -p "$volatile/good"; return; }
+  [ ! -d "$volatile/good$1" ] || return 0
+  copy_dirs "${1%/*}" && mkdir "$volatile/good$1" && chmod --reference="$1" "$volatile/good$1" && { chown --reference="$1" "$volatile/good$1" || ((EUID > 0)); }
+}
+
 # A file gets a new copy only when the node has run with it. Each copy has the owner and the mode of its file, and only root reaches it.
 keep_good_copies() {
   local path loss
   umask 077
   while read -r path; do
     [ -f "$path" ] && ! cmp -s -- "$path" "$volatile/good$path" && find_loss "$path" && { [ -z "$loss" ] || is_shorter_on_purpose "$path"; } || continue
-    (open_file "$path" && (($(stat -L -c %s "$opened") <= goodBytesMax)) && mkdir -p "$volatile/good${path%/*}" &&
+    (open_file "$path" && (($(stat -L -c %s "$opened") <= goodBytesMax)) && copy_dirs "${path%/*}" &&
       cp -p "$opened" "$volatile/good/new" && mv -fT "$volatile/good/new" "$volatile/good$path") 2>/dev/null
   done < <(list_start_files | grep -vxFf <(list_untried))
 }

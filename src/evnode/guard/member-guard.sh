@@ -25,6 +25,16 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 recovery=93-evha-recover.conf
 hold=all abstains=1 isUnfit=1 fault='' hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 limitsSenders=1 peers=()
 
+# The spare of the drop-in lies beside this program.
+is_installed() { [[ -e $dropIn || -e ${0%/*}/${dropIn##*/} ]]; }
+
+# Nothing would ever lift these rules again.
+leave_host() {
+  remove_filter
+  forget_stop_order
+  rm -f "$volatile"/{allowed,held,status}
+}
+
 [[ $verb != try_da && $verb != *stop* ]] || { "$verb"; exit; }
 # `before` has just done more than that.
 [[ $verb != try || ! -e $volatile/held || -e $volatile/status ]] || exit 0
@@ -33,10 +43,8 @@ read_admitted
 
 if [ "$verb" = try ]; then
   try_filter
-elif [ "$verb" = after ] && [ ! -e "$dropIn" ]; then
-  remove_filter
-  forget_stop_order
-  rm -f "$volatile"/{allowed,held,status}
+elif [ "$verb" = after ] && ! is_installed; then
+  leave_host
   exit 0
 # A recovery runs this unit as a full node, which signs nothing, and whose store must stay as it is.
 elif [ "$verb" != after ] && grep -qs -e --evnode.node.aggregator=false "${dropIn%/*}/$recovery"; then
@@ -47,5 +55,7 @@ elif [ ! -e "$singlePermit" ]; then
   # Bash before 5.1 writes a file for each here-string, and the disk may hang.
   TMPDIR=$volatile
   [ "$verb" != watch ] || (order_stop &)
+  # `after` cannot run once this file is deleted.
+  [ "$verb" != watch ] || trap '[ -e "$0" ] || is_installed || leave_host' EXIT
   "$verb"
 fi

@@ -7,7 +7,16 @@ task=$1 unit=$2 home=$3 dropIns=$4 volatile=$5
 export LC_ALL=C
 . good-copies.sh
 
+restore_dirs() (
+  [ -n "$1" ] && [ ! -d "$1" ] || exit 0
+  restore_dirs "${1%/*}" && pin "$1" && mkdir -m 700 -- "$pinned" || exit
+  pin "$1/."
+  # The guards of releases up to 0.8.0 kept no mode of a directory, and lay in this one.
+  if [ "$1" = "$dropIns" ]; then chmod 755 .; else chown --reference="$volatile/good$1" . && chmod --reference="$volatile/good$1" .; fi
+)
+
 restore() (
+  restore_dirs "${1%/*}" || exit
   pin "$1"
   create_file "$pinned.evha-good"
   chmod 600 "$opened" && cat -- "$volatile/good$1" > "$opened" && chown --reference="$volatile/good$1" "$opened" &&

@@ -1,4 +1,5 @@
-import { type Command, changes, script, sh } from '../../base/command.ts'
+import { dirname } from 'node:path/posix'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { rethrowIfStopped } from '../../base/errors.ts'
 import { shellFile, withLibraries } from '../../base/shell-files.ts'
 import { drivesClient, evmDatabase } from '../../evnode/execution.ts'
@@ -11,19 +12,21 @@ import { permitDirs } from '../fence/permits.ts'
 import { notAsInstalled } from '../files/install-file.ts'
 import { fileExists } from '../files/swap.ts'
 import { exemptionFile } from '../packages/needrestart.ts'
+import { formerPlace, spareDir } from '../systemd/spare-dir.ts'
 import { isUnitUp, unitStateOn } from '../systemd/unit-state.ts'
 
 // The guard keeps a stale member from signing, and restarts one that hangs or is behind (docs/dev/decisions/0013).
 
 export const guardProgramName = 'evha-guard.sh'
 
-/** The program lies beside the drop-in, where only root writes. */
+/** Only root writes where the program lies. */
 export const guardFiles = ({ paths, unit }: NodeSpec) => ({
   guard: `evha-guard-${unit}`,
   unitFile: `${paths.units}/evha-guard-${unit}`,
-  program: `${paths.units}/${unit}.d/${guardProgramName}`,
-  values: `${paths.units}/${unit}.d/evha-guard.values`,
+  program: `${spareDir({ paths, unit })}/${guardProgramName}`,
+  values: `${spareDir({ paths, unit })}/evha-guard.values`,
   dropIn: `${paths.units}/${unit}.d/${guardDropInName}`,
+  spare: `${spareDir({ paths, unit })}/${guardDropInName}`,
   kept: `${paths.evha}/guard`,
   volatile: `${paths.run}/guard`,
 })
@@ -49,6 +52,7 @@ function guardTexts(spec: NodeSpec) {
       '[Unit]',
       `Description=evha's guard of ${spec.unit}`,
       'StartLimitIntervalSec=0',
+      `ConditionPathExists=${program.replaceAll('%', '%%')}`,
       '[Service]',
       `ExecStartPre=${call('try')}`,
       `ExecStart=${call('watch')}`,
@@ -75,7 +79,7 @@ function guardTexts(spec: NodeSpec) {
 
 /** Safe beside a running node. The guard does nothing while the host has the permit of the single sequencer. */
 export function installGuard(spec: NodeSpec): Command {
-  const { guard, program, unitFile, dropIn, values } = guardFiles(spec)
+  const { guard, program, unitFile, dropIn, spare, values } = guardFiles(spec)
   const { programText, unitText, dropInText, valuesText } = guardTexts(spec)
   return changes(
     'install the guard that keeps a stale member from signing',
@@ -91,29 +95,44 @@ export function installGuard(spec: NodeSpec): Command {
       exemptions: exemptionFile(spec, spec.unit),
       member: spec.unit,
       hasClient: drivesClient(spec) ? 'yes' : '',
+      spare,
     }),
     // It may have to install iptables and curl.
     { stdin: programText, timeoutMs: 180_000 },
   )
 }
 
-/** The first file of the guard that is missing, or of another release; null when there is none. */
-export function guardDrift(context: CommonContext, host: Host): Promise<string | null> {
+/** Whether the drop-in that systemd reads runs a guard, of whichever release. */
+async function isGuarded(context: CommonContext, host: Host): Promise<boolean> {
+  const { dropIn, spare } = guardFiles(host.spec)
+  const read = script('cat -- "$1" 2>/dev/null || cat -- "$2" 2>/dev/null || :', dropIn, spare)
+  return (await runOk(context, host, reads("read the guard's drop-in", read))).includes(guardProgramName)
+}
+
+/**
+ * The first file of the guard that is missing, or of another release; null when there is none. It is the drop-in only for a member that
+ * starts without a guard; otherwise that file's directory stands for it.
+ */
+export async function guardDrift(context: CommonContext, host: Host): Promise<string | null> {
   const [files, texts] = [guardFiles(host.spec), guardTexts(host.spec)]
   const file = (path: string, text: string) => ({ path, text: `${text}\n`, mode: 0o644, owner: '' })
-  return notAsInstalled(context, host, [
-    file(files.dropIn, texts.dropInText),
+  const drift = await notAsInstalled(context, host, [
     file(files.program, texts.programText),
     file(files.values, texts.valuesText),
     file(files.unitFile, texts.unitText),
+    file(files.spare, texts.dropInText),
+    file(files.dropIn, texts.dropInText),
   ])
+  if (drift === null) return null
+  if (!(await isGuarded(context, host))) return files.dropIn
+  return drift === files.dropIn ? dirname(drift) : drift
 }
 
 /** A host without the drop-in may be unable to have a guard. The program is written even where the guard then fails to start. */
 export async function hasOldGuard(context: CommonContext, host: Host): Promise<boolean> {
-  const { dropIn, program } = guardFiles(host.spec)
+  const { program } = guardFiles(host.spec)
   const current = { path: program, text: `${guardTexts(host.spec).programText}\n`, mode: 0o644, owner: '' }
-  return (await notAsInstalled(context, host, [current])) !== null && fileExists(context, host, dropIn)
+  return (await notAsInstalled(context, host, [current])) !== null && isGuarded(context, host)
 }
 
 /** systemd starts the guard a moment after the member's process. */
@@ -199,15 +218,15 @@ export const resumeDa = pauseCommand('let the producer submit to DA again', 'end
 
 /** systemd must read its units again afterwards. */
 export function removeGuard(spec: NodeSpec): Command {
-  const { program, unitFile, dropIn, kept, volatile, values } = guardFiles(spec)
+  const { program, unitFile, dropIn, spare, kept, volatile, values } = guardFiles(spec)
   return changes(
     'remove the guard of a member',
     script(
-      '. end-guard.sh\nend_guard "$1" "$2"\nrm -rf "$@"',
+      '. end-guard.sh\nend_guard "$1" "$2" "$3"\nrm -rf "$@"\nremove_spare_dir "${3%/*}"',
       unitFile,
       dropIn,
-      program,
-      values,
+      spare,
+      ...[program, values].flatMap((path) => [path, formerPlace(spec, path)]),
       kept,
       volatile,
       exemptionFile(spec, spec.unit),

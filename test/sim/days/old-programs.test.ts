@@ -4,7 +4,8 @@ import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
 
 const dropIns = `/etc/systemd/system/${unit}.d`
-const guard = `${dropIns}/evha-guard.sh`
+const spares = `/etc/systemd/system.attached/${unit}.d`
+const guard = `${spares}/evha-guard.sh`
 const replace = `replace RUNBOOK ${confirm('replace')}`
 const binary = '/usr/local/bin/testapp'
 const members = ['node-1', 'node-2', 'node-3']
@@ -78,11 +79,11 @@ day('a replacement asks for it before the operator stops a leaver', { hosts: 5 }
 
 day('a member without a guard, or with other values for it, holds up no restart', async (today) => {
   await today.migrated()
-  await today.runOnHost('node-2', `echo off >> ${dropIns}/evha-guard.values`)
+  await today.runOnHost('node-2', `echo off >> ${spares}/evha-guard.values`)
   // An installation that fails leaves the program, and no drop-in.
   await today.runOnHost(
     'node-3',
-    `echo '# older' >> ${guard}; rm ${dropIns}/94-evha-guard.conf; systemctl daemon-reload`,
+    `echo '# older' >> ${guard}; rm ${dropIns}/94-evha-guard.conf ${spares}/94-evha-guard.conf; systemctl daemon-reload`,
   )
   await today.expectExit(4, 'restart RUNBOOK')
 })

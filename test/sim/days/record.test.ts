@@ -5,7 +5,7 @@ import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
 
 const note = '/var/lib/evha/release'
-const guard = `/etc/systemd/system/${unit}.d/evha-guard.sh`
+const guard = `/etc/systemd/system.attached/${unit}.d/evha-guard.sh`
 const home = '/var/lib/ev-node'
 const replace = `replace RUNBOOK ${confirm('replace')}`
 const onAll = (today: Day, path: string) => [...new Set(today.sim.hosts.map(({ files }) => files.read(path)))]

@@ -3,10 +3,10 @@ import type { Sim } from '../sim.ts'
 
 export function takeGuardsOut({ hosts }: Sim): void {
   for (const { files, spec, systemd } of hosts) {
-    const { dropIn, guard, kept, volatile } = guardFiles(spec)
+    const { dropIn, spare, guard, kept, volatile } = guardFiles(spec)
     const watch = systemd.service(guard)
     if (watch !== null) systemd.stop(watch)
-    for (const path of [dropIn, kept, volatile]) files.remove(path)
+    for (const path of [dropIn, spare, kept, volatile]) files.remove(path)
     systemd.reload()
   }
 }

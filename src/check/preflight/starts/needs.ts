@@ -25,6 +25,8 @@ import { memberFenceFiles } from '../../../host/fence/member-fence.ts'
 import { type Mode, permitDirs } from '../../../host/fence/permits.ts'
 import { readSecretFile } from '../../../host/files/files.ts'
 import { lockDir } from '../../../host/files/tree.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { formerPlace, spareDir } from '../../../host/systemd/spare-dir.ts'
 import { guardFiles } from '../../../host/guard/member-guard.ts'
 import { readUnitOf } from '../../../host/systemd/started-node.ts'
 import type { UnitState } from '../../../host/systemd/systemd.ts'
@@ -94,9 +96,10 @@ export async function refuseUnmetNeeds(
   if (wrong !== undefined) throw refuse(wrong)
 
   const needs = [...unitNeeds(node.unit), ...ownNeeds(spec, node, mode)]
-  const [missing] = readMissing(needs, await runOk(context, host, findNeeds(needs)))
-  if (missing !== undefined)
-    throw refuse(`${missing.name} is missing, and ${missing.written} needs it`, `bring ${missing.name} back`)
+  for (const { name, written } of readMissing(needs, await runOk(context, host, findNeeds(needs)))) {
+    if (name.startsWith(spareDir(spec)) && (await fileExists(context, host, formerPlace(spec, name)))) continue
+    throw refuse(`${name} is missing, and ${written} needs it`, `bring ${name} back`)
+  }
 
   await refuseUnmetSettings(context, host, node)
 

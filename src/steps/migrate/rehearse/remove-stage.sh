@@ -17,8 +17,11 @@ for pattern in "evha-proxy-$chain.*" "evha-forward-$chain-*"; do
   systemctl reset-failed "$pattern"
 done
 for k in 1 2 3 4 5 6 7; do
-  rm -rf -- "$units/$name-$k.service.d/"*.conf
-  end_guard "$units/evha-guard-$name-$k.service" ''
+  spares=$units.attached/$name-$k.service.d
+  rm -rf -- "$units/$name-$k.service.d/"*.conf "$spares/"*.conf
+  end_guard "$units/evha-guard-$name-$k.service" '' ''
+  rm -rf -- "$spares"
+  remove_spare_dir "$spares"
 done
 find "$units" /run/systemd/system -maxdepth 2 \( -name "*$name-[1-7][.-]*" -o -name "evha-smoke-stage-[1-7].*" -o -name "evha-frame-stage-[1-7].*" \) -prune -exec rm -rf -- {} +
 [ ! -d "$exemptions" ] ||

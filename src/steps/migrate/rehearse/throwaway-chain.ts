@@ -114,6 +114,7 @@ export const removeInstalled = (spec: NodeSpec, chain: string): Command =>
         full: warmUpUnit(spec),
         guardUnit: guardFiles(spec).unitFile,
         guardDropIn: guardFiles(spec).dropIn,
+        guardSpare: guardFiles(spec).spare,
       },
       ...installed(spec),
       permitDropInPath(spec).replace(/\/[^/]*$/, ''),

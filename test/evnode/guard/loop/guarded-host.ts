@@ -233,6 +233,7 @@ export class GuardedHost {
     this.write(this.dropIn)
     this.write('node-user', `User=${nodeUser}\nUID=[not set]`)
     const [files, texts] = [guardFiles(this.#spec), guardFor(this.#spec, change)]
+    mkdirSync(dirname(files.program), { recursive: true })
     writeFileSync(files.program, texts.program)
     writeFileSync(files.values, `${texts.values}\n`)
     // `before` and `after` have no process whose flags they could read.

@@ -161,11 +161,13 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['before', 'if ! install_filter; then', 'if install_filter && false; then'],
   ],
   guardEnds: [
+    ['is_installed', ' || -e ${0%/*}/${dropIn##*/}', ''],
     ['after', '[ ! -e "$volatile/allowed" ] || ', ''],
     ['after', 'install_filter', ':'],
     ['watch', '[ -e "$volatile/allowed" ]', ':'],
     ['try_filter', 'local chain=$chain-try', ':'],
   ],
+  deleted: [['', ' || leave_host', '']],
   guardRestarts: [
     ['after', 'hold=none', ':'],
     ['watch', 'hold=none abstains=0', ':'],

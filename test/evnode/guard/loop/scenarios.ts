@@ -642,11 +642,26 @@ export const scenarios = {
       await host.rounds(1)
       expectHeld(host, levelling)
       await host.stopGuard()
+      const spare = host.dropIn.replace('units/', 'units.attached/')
+      host.write(spare)
       host.delete(host.dropIn)
+      expect(await host.verb('after')).toMatchObject({ code: 0 })
+      expectHeld(host, abstaining)
+      host.delete(spare)
       expect(await host.verb('after')).toMatchObject({ code: 0 })
       expect(host.passing).toEqual(everything)
     },
   ),
+
+  deleted: scenario('the rules of a guard whose files are deleted go when its node ends', async (host) => {
+    await follows(host)
+    for (const dir of ['units', 'units.attached']) host.delete(dir)
+    await host.later(1)
+    expect(host.passing).toEqual(standing)
+    await host.signalOfGuard()
+    await host.toTheEnd()
+    expect(readdirSync(host.path('tables')).filter((name) => name.includes('evha'))).toEqual([])
+  }),
 
   guardRestarts: scenario('a leader that signs goes on while its guard is restarted', async (host) => {
     await leads(host)
