@@ -15,16 +15,16 @@ have_rules_changed() {
   local at
   read -r at _ < /proc/uptime
   at=$((10#${at/./}))
-  [ -n "$filter" ] && ((at - lookedAt >= lookEvery)) || return 1
+  ((at - lookedAt >= lookEvery)) || return 1
   lookedAt=$at
   [[ $knownRules == *COMMIT* || $(list_all_rules) != "$knownRules" ]]
 }
 
 keep_filter() {
   local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $agreed $clockWindow $claimsLead $isCutOff $holdsUsers $admitted"
-  # A change between a load and its listing lasts until the next full load.
-  if ((now - filteredAt >= 10)) || have_rules_changed; then install_filter && filteredAt=$now || exit 1
-  elif [ "$wanted" != "$filter" ]; then set_rules || exit 1
+  if [ "$wanted" != "$filter" ]; then set_rules || exit 1
+  # A change between a load and its listing lasts until the next load.
+  elif ((now - filteredAt >= 10)) || have_rules_changed; then install_filter && filteredAt=$now || exit 1
   else return 0; fi
   filter=$wanted knownRules=$(list_all_rules)
   ((hasOwnerMatch || toldOfOwner++)) || echo "The kernel lacks the module xt_owner, so every user of this host reaches the cluster's Raft ports."
