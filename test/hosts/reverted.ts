@@ -17,14 +17,20 @@ const pauseMaxMs = 40_000
 
 /** Fails unless guard and fence run before the next start of each member. */
 export const expectGuardAndFence = (hosts: Hosts) =>
-  onAll(hosts, "systemctl show -p ExecStartPre ev-node | grep -c -e 'fence.sh' -e 'guard.sh before' | grep -x 2")
+  onAll(
+    hosts,
+    "systemctl show -p ExecStartPre ev-node | grep -c -e 'fence.sh' -e 'guard.sh before' | grep -x 2",
+  )
 
 async function fixCures(hosts: Hosts): Promise<void> {
   await expectExit(hosts, 0, 'check RUNBOOK --fix --yes')
   expect((await check(hosts)).findings.filter(({ fix }) => fix !== undefined)).toEqual([])
   await expectGuardAndFence(hosts)
   await onAll(hosts, `systemctl is-active ${guard} && iptables-legacy -t raw -S OUTPUT | grep evha`)
-  await onAll(hosts, `for name in 91-evha-member 94-evha-guard; do cmp ${unit}.d/$name.conf ${spareDir}/$name.conf || exit; done`)
+  await onAll(
+    hosts,
+    `for name in 91-evha-member 94-evha-guard; do cmp ${unit}.d/$name.conf ${spareDir}/$name.conf || exit; done`,
+  )
   await makesBlocks(hosts)
 }
 
@@ -33,7 +39,11 @@ async function revertsEach(hosts: Hosts): Promise<void> {
   const from = await headOf(hosts)
   const first = await leaderOf(hosts)
   for (const host of [first, ...hosts.names.filter((one) => one !== first)]) {
-    await runOnHost(hosts, host, `systemctl revert ev-node && test ! -e ${unit}.d && systemctl restart ev-node`)
+    await runOnHost(
+      hosts,
+      host,
+      `systemctl revert ev-node && test ! -e ${unit}.d && systemctl restart ev-node`,
+    )
     await makesBlocks(hosts)
     await onAll(hosts, mayLead)
   }
@@ -41,7 +51,9 @@ async function revertsEach(hosts: Hosts): Promise<void> {
   const { timesMs } = await until('the blocks', () => chainOf(hosts, first, from))
   const pauseMs = Math.max(...timesMs.slice(1).map((ms, k) => ms - (timesMs[k] ?? ms)))
   const kinds = (await new GuardJournals(hosts).actions()).map(({ kind }) => kind)
-  console.log(`the longest pause of ${timesMs.length} blocks: ${pauseMs} ms; guards: ${kinds.join(', ')}`)
+  process.stdout.write(
+    `the longest pause of ${timesMs.length} blocks: ${pauseMs} ms; guards: ${kinds.join(', ')}\n`,
+  )
   expect(pauseMs).toBeLessThan(pauseMaxMs)
   expect(new Set(kinds)).toEqual(new Set(['hand-over']))
   await fixCures(hosts)
@@ -77,18 +89,29 @@ export function revertedStages(stage: Stage<Hosts>): void {
     const follower = (await leaderOf(hosts)) === 'node-1' ? 'node-3' : 'node-1'
     await onAll(hosts, mayLead)
     const { stdout } = await runOnHost(hosts, follower, changesRules)
-    console.log(`undone after ${stdout.trim().split('\n').join(', ')} ms`)
+    process.stdout.write(`undone after ${stdout.trim().split('\n').join(', ')} ms\n`)
   })
 
-  stage('the rules of a deleted guard go with its node, and check --fix restores a member from nothing', async (hosts) => {
-    const deletes = `rm -r ${unit}.d /etc/systemd/system.attached && systemctl daemon-reload && systemctl restart ev-node`
-    await onAll(hosts, `until [ -e /run/evha/guard/good${spareDir}/evha-guard.sh ]; do sleep 1; done`)
-    await runOnHost(hosts, 'node-1', `${deletes} && while iptables-legacy-save | grep -q 'evha-[0-9]*-own'; do sleep 0.2; done`)
-    await makesBlocks(hosts)
-    await runOnHost(hosts, 'node-1', `rm -r /etc/systemd/system/${guard}.service /var/lib/evha/guard /run/evha/guard; systemctl daemon-reload`)
-    // A guard that is stopped cannot take its rules away.
-    await runOnHost(hosts, 'node-3', `systemctl stop ${guard} && ${deletes}`)
-    await fixCures(hosts)
-    await includesHead(hosts)
-  })
+  stage(
+    'the rules of a deleted guard go with its node, and check --fix restores a member from nothing',
+    async (hosts) => {
+      const deletes = `rm -r ${unit}.d /etc/systemd/system.attached && systemctl daemon-reload && systemctl restart ev-node`
+      await onAll(hosts, `until [ -e /run/evha/guard/good${spareDir}/evha-guard.sh ]; do sleep 1; done`)
+      await runOnHost(
+        hosts,
+        'node-1',
+        `${deletes} && while iptables-legacy-save | grep -q 'evha-[0-9]*-own'; do sleep 0.2; done`,
+      )
+      await makesBlocks(hosts)
+      await runOnHost(
+        hosts,
+        'node-1',
+        `rm -r /etc/systemd/system/${guard}.service /var/lib/evha/guard /run/evha/guard; systemctl daemon-reload`,
+      )
+      // A guard that is stopped cannot take its rules away.
+      await runOnHost(hosts, 'node-3', `systemctl stop ${guard} && ${deletes}`)
+      await fixCures(hosts)
+      await includesHead(hosts)
+    },
+  )
 }

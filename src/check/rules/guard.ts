@@ -1,12 +1,20 @@
 import type { Command } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { duration } from '../../base/time-words.ts'
 import { keeperFile, writeDaStart } from '../../chain/da/start-height.ts'
 import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardSilenceMaxMs, remediesMax } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
-import { blocks, chooseCure, everyNode, type Finding, type Fix, warns, whereIdle } from '../../step-kit/finding.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import {
+  blocks,
+  chooseCure,
+  everyNode,
+  type Finding,
+  type Fix,
+  warns,
+  whereIdle,
+} from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { MemberSettings } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
@@ -124,7 +132,11 @@ function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSet
 /** A guard also fails when its host has lost iptables or curl, and the installation brings those back. */
 function revival(spec: NodeSpec, start: Command): Fix {
   const { argv, stdin } = installGuard(spec)
-  return { commands: [argv, start.argv], stdin: String(stdin), undo: `systemctl stop ${guardFiles(spec).guard}` }
+  return {
+    commands: [argv, start.argv],
+    stdin: String(stdin),
+    undo: `systemctl stop ${guardFiles(spec).guard}`,
+  }
 }
 
 /** A member without the guard's drop-in signs without a guard, and has its own finding. */

@@ -114,7 +114,11 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
 /** The guard tries to compare its running member with DA. Returns `ok`, or what it lacks; '' without a guard that can try. */
 export async function tryGuardOnDa(context: CommonContext, host: Host): Promise<string> {
   const { program, volatile } = guardFiles(host.spec)
-  const trial = script('if [ -e "$1" ] && [ -e "$2/finality" ]; then /bin/bash "$1" try_da; fi', program, volatile)
+  const trial = script(
+    'if [ -e "$1" ] && [ -e "$2/finality" ]; then /bin/bash "$1" try_da; fi',
+    program,
+    volatile,
+  )
   const said = await runOk(context, host, reads('let the guard try DA', trial, { timeoutMs: 120_000 }))
   return said.slice(0, noteMax)
 }

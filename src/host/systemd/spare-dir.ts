@@ -10,4 +10,5 @@ type Place = Pick<NodeSpec, 'paths' | 'unit'>
 export const spareDir = ({ paths, unit }: Place) => `${paths.units}.attached/${unit}.d`
 
 /** Releases up to 0.8.0 kept such a program in UNIT.d. */
-export const formerPlace = ({ paths, unit }: Place, path: string) => `${paths.units}/${unit}.d/${basename(path)}`
+export const formerPlace = ({ paths, unit }: Place, path: string) =>
+  `${paths.units}/${unit}.d/${basename(path)}`

@@ -24,10 +24,10 @@ import { asideSuffix, readFencedGenesis } from '../../../host/fence/key-aside.ts
 import { memberFenceFiles } from '../../../host/fence/member-fence.ts'
 import { type Mode, permitDirs } from '../../../host/fence/permits.ts'
 import { readSecretFile } from '../../../host/files/files.ts'
-import { lockDir } from '../../../host/files/tree.ts'
 import { fileExists } from '../../../host/files/swap.ts'
-import { formerPlace, spareDir } from '../../../host/systemd/spare-dir.ts'
+import { lockDir } from '../../../host/files/tree.ts'
 import { guardFiles } from '../../../host/guard/member-guard.ts'
+import { formerPlace, spareDir } from '../../../host/systemd/spare-dir.ts'
 import { readUnitOf } from '../../../host/systemd/started-node.ts'
 import type { UnitState } from '../../../host/systemd/systemd.ts'
 import { configPath, genesisPath, signerPath, unitPath } from '../../../host/systemd/unit-files.ts'
@@ -97,7 +97,8 @@ export async function refuseUnmetNeeds(
 
   const needs = [...unitNeeds(node.unit), ...ownNeeds(spec, node, mode)]
   for (const { name, written } of readMissing(needs, await runOk(context, host, findNeeds(needs)))) {
-    if (name.startsWith(spareDir(spec)) && (await fileExists(context, host, formerPlace(spec, name)))) continue
+    if (name.startsWith(spareDir(spec)) && (await fileExists(context, host, formerPlace(spec, name))))
+      continue
     throw refuse(`${name} is missing, and ${written} needs it`, `bring ${name} back`)
   }
 
