@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { NodesContext } from '../../src/step-kit/step.ts'
 import { holdAndSeal, withoutIntake, withWalletsAway } from '../../src/traffic/intake.ts'
-import { holdVariable, single } from '../../src/traffic/proxy-config.ts'
+import { holdVariable, type Pace, single } from '../../src/traffic/proxy-config.ts'
 import { proxyPlace } from '../../src/traffic/route-units.ts'
 import { shimmedHost } from '../evm/shimmed-host.ts'
 import { nodeIn } from '../host/locally.ts'
