@@ -112,7 +112,7 @@ p2p:
   # fullNodes: [/ip4/192.0.2.40/tcp/7676/p2p/12D3KooWLqKXq6LMCqoZhkfvTNbqxHg3YB9QTKMtCLrE4oXbkbQa]
 
 # How users' transactions reach the leader (docs/users.md). Without a proxy an application whose pool is in the node gets
-# them only while the source leads, so a migration is blocked. To accept that, write an empty list of proxies.
+# them only while the source leads, and an EVM chain may take a receipt back. So a migration is blocked. To accept that, write an empty list of proxies.
 # traffic:
 #   port: 9090      # where the application takes transactions, on every node
 #   listen: 9090    # where the proxies listen: a port, or host:port. Left out: the same port, on every address
