@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest'
 import { changesOf, filesOf } from './files.ts'
-import { deadMan, dropIn, guard, permitDropIn, unit, wants } from './found-chain.ts'
+import { deadMan, dropIn, guard, permitDropIn, spareDir, unit, wants } from './found-chain.ts'
 import { type Hosts, homeOf } from './hosts.ts'
 
 type Files = ReadonlyMap<string, string>
@@ -41,7 +41,11 @@ export function expectRolledBack(hosts: Hosts, before: Files): void {
 
 export function expectFinished(hosts: Hosts, before: Files): void {
   const after = filesOf(hosts)
-  const fence = ['91-evha-member.conf', 'evha-member-fence.sh'].map((name) => `${unit}.d/${name}`)
+  const fence = [
+    `${unit}.d/91-evha-member.conf`,
+    `${spareDir}/91-evha-member.conf`,
+    `${spareDir}/evha-member-fence.sh`,
+  ]
   const config = `${homeOf('node-1')}/config/evnode.yaml`
   expect(changesOf(before, after)).toEqual({
     ...newOn(hosts.names, () => [...fence, ...guard, '/var/lib/evha']),

@@ -112,7 +112,7 @@ journey('old cluster', { setUps }, (stage, setUp) => {
       expect(await curesOf(hosts)).toEqual([])
       await onAll(hosts, 'grep -q //poll@ /var/lib/*/config/evnode.yaml')
       await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
-      const asRoot = '/var/lib/evha/da/keep-da-start.sh /etc/systemd/system/ev-node.service.d/*.sh'
+      const asRoot = '/var/lib/evha/da/keep-da-start.sh /etc/systemd/system.attached/ev-node.service.d/*.sh'
       expect((await onAll(hosts, `grep -L 'PATH=$owned' ${asRoot} || :`)).join('').trim()).toBe('')
       await onAll(hosts, `grep -q evha-guard-ev-node ${exemptions}/evha-ev-node.service.conf`)
       // nft could not load a saved ruleset with the guard's rules.

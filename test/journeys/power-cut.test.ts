@@ -14,11 +14,12 @@ import { backUp, restore } from '../hosts/backups.ts'
 import { clockStages } from '../hosts/clock.ts'
 import { runCommandOnHost, specOf } from '../hosts/commands.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
-import { unit } from '../hosts/found-chain.ts'
+import { spareDir, unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { addressOf, hostsOf } from '../hosts/hosts.ts'
 import { otherChainBeside } from '../hosts/other-chain.ts'
 import { outcomeStages, slowLinkStages } from '../hosts/outcomes.ts'
+import { expectGuardAndFence, revertedStages } from '../hosts/reverted.ts'
 import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import {
@@ -48,7 +49,7 @@ import { onHosts, releaseOfOldNode, withOldNode } from '../site/set-ups.ts'
 import { onAll, runOnHost, until } from '../site/site.ts'
 
 const guardUnit = 'evha-guard-ev-node.service'
-const removeGuard = `rm ${unit}.d/94-evha-guard.conf; systemctl daemon-reload; systemctl stop ${guardUnit}`
+const removeGuard = `rm ${unit}.d/94-evha-guard.conf ${spareDir}/94-evha-guard.conf; systemctl daemon-reload; systemctl stop ${guardUnit}`
 const usual = '/usr/local/bin/usual'
 /** A migration takes about 100. */
 const memoryMaxMb = 140
@@ -149,12 +150,14 @@ journey(
       keepalived: onHosts(3, { intake }),
       outcomes: onHosts(3, { intake }),
       'slow-link': onHosts(3),
+      reverted: onHosts(3),
       clock: onHosts(3, { intake }),
     },
   },
   (stage, setUp) => {
     if (setUp === 'outcomes') return outcomeStages(stage)
     if (setUp === 'clock') return clockStages(stage)
+    if (setUp === 'reverted') return revertedStages(stage)
     if (setUp === 'slow-link') return slowLinkStages(stage)
 
     if (setUp === 'keepalived')
@@ -509,12 +512,15 @@ journey(
       },
     )
 
-    stage('check --fix brings back a guard that is missing or stopped', async (hosts) => {
+    stage('check --fix brings back a guard that is reverted, missing or stopped', async (hosts) => {
+      await runOnHost(hosts, 'node-1', 'systemctl revert ev-node')
+      await expectGuardAndFence(hosts)
       await runOnHost(hosts, 'node-2', removeGuard)
       expect((await runOnHost(hosts, 'node-2', 'iptables-legacy-save')).stdout).not.toContain('evha')
       await runOnHost(hosts, 'node-3', `systemctl stop ${guardUnit}`)
       const unguarded = (await check(hosts)).findings.filter(({ id }) => id.startsWith('guard-'))
       expect(unguarded.map(({ id, host }) => `${host} ${id}`).sort()).toEqual([
+        'node-1 guard-missing',
         'node-2 guard-missing',
         'node-3 guard-stopped',
       ])

@@ -125,7 +125,8 @@ const readPublicKey = (path: string) =>
   )
 
 function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberSettings['fence'] {
-  if (dropIns.includes(memberFenceFiles(spec).dropIn)) return 'installed'
+  const { dropIn, spare } = memberFenceFiles(spec)
+  if (dropIns.includes(dropIn) || dropIns.includes(spare)) return 'installed'
   return dropIns.includes(permitDropInPath(spec)) ? 'notYet' : 'missing'
 }
 

@@ -4,12 +4,17 @@ import { homeFiles } from '../../evnode/home.ts'
 import { memberDropIn, memberDropInName } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { remove } from '../files/files.ts'
+import { formerPlace, spareDir } from '../systemd/spare-dir.ts'
 import { configPath } from '../systemd/unit-files.ts'
 
-/** The script lies beside its drop-in, where only root writes. systemd reads only the `.conf` files there. */
+const programName = 'evha-member-fence.sh'
+
+/** The script lies beside the spare of its drop-in, where only root writes. systemd reads only the `.conf` files there. */
 export const memberFenceFiles = ({ paths, unit }: NodeSpec) => ({
   dropIn: `${paths.units}/${unit}.d/${memberDropInName}`,
-  program: `${paths.units}/${unit}.d/evha-member-fence.sh`,
+  spare: `${spareDir({ paths, unit })}/${memberDropInName}`,
+  program: `${spareDir({ paths, unit })}/${programName}`,
+  formerProgram: formerPlace({ paths, unit }, programName),
 })
 
 /** systemd must read its units again afterwards. */
@@ -29,11 +34,14 @@ export function installMemberFence(spec: NodeSpec): Command {
     'let the unit start only as a member',
     script(
       `. atomic-write.sh
-mkdir -p "\${1%/*}"
+mkdir -p "\${1%/*}" "\${3%/*}"
 write_atomic "$1" "$2"
-write_atomic "$3" "$4$(find -L "$5" -maxdepth 2 -name evha-old -prune -o -type d -exec readlink -f -- {} + | LC_ALL=C grep -a "$6" | sed '1s/^/\\n[Unit]\\n/; s/%/%%/g; s|/.*|RequiresMountsFor="&"|')"
 sync "\${1%/*}"
-systemctl daemon-reload`,
+write_atomic "$3" "$4$(find -L "$5" -maxdepth 2 -name evha-old -prune -o -type d -exec readlink -f -- {} + | LC_ALL=C grep -a "$6" | sed '1s/^/\\n[Unit]\\n/; s/%/%%/g; s|/.*|RequiresMountsFor="&"|')"
+write_atomic "\${1%/*}/\${3##*/}" "$(cat "$3")"
+sync "\${1%/*}" "\${3%/*}"
+systemctl daemon-reload
+rm -f "\${3%/*}/\${1##*/}"`,
       program,
       withLibraries(shellFile('member-fence.sh')).trimEnd(),
       dropIn,

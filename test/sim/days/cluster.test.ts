@@ -100,7 +100,7 @@ day(
     expect(await today.run(0, 'status')).toMatchObject({ state: 'gate.finish' })
 
     // The finish changes node-1 and node-2, and fails on node-3.
-    await today.runOnHost('node-3', `mkdir /etc/systemd/system/${unit}.d/evha-member-fence.sh.new`)
+    await today.runOnHost('node-3', `mkdir /etc/systemd/system.attached/${unit}.d/evha-member-fence.sh.new`)
     expect((await today.run(1, `resume ${confirm('finish')}`)).state).toBe('finish')
     await today.expectExit(5, `rollback ${confirm('rollback')}`)
     expect(await today.nextBlock()).toBe('node-1 alone')
