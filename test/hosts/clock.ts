@@ -29,6 +29,9 @@ systemctl daemon-reload; systemctl restart evha-guard-ev-node`
 const afterNextBlock = `height() { curl -s -H 'Content-Type: application/json' -d '{}' 127.0.0.1:7331/evnode.v1.StoreService/GetState | grep -o 'lastBlockHeight[^,]*'; }
 was=$(height); while [ "$(height)" = "$was" ]; do :; done`
 
+/** Prints the microseconds until the guard has set its filter, after which it removes this file. */
+const reaction = `bash -c 'from=\${EPOCHREALTIME/./}; exec 4<> <(:); while [ -e /run/evha/guard/allowed ]; do read -t 0.001 <&4; done; echo $((\${EPOCHREALTIME/./} - from))'`
+
 const said = async (hosts: Hosts) => (await new GuardJournals(hosts).actions()).map((one) => one.said)
 
 export function clockStages(stage: Stage<Hosts>): void {
@@ -53,7 +56,8 @@ export function clockStages(stage: Stage<Hosts>): void {
     await unnoticed(hosts, async () => {
       await sleep(3_000)
       noteMoment(hosts.dir, `the clock of ${leader} jumps`)
-      await runOnHost(hosts, leader, `${afterNextBlock}; ${sets(200, ofGuard, ofNode)}`)
+      const jump = await runOnHost(hosts, leader, `${afterNextBlock}; ${sets(200, ofNode, ofGuard)}; ${reaction}`)
+      process.stdout.write(`the guard held its leader after ${Number(jump.stdout) / 1_000} ms\n`)
       const next = await until('another leader', async () => {
         const now = await leaderOf(hosts)
         return now === leader ? undefined : now
