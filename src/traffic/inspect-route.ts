@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { type Command, changes, sh } from '../base/command.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import { digests, readDigests } from '../host/files/files.ts'
+import { guardFiles } from '../host/guard/member-guard.ts'
 import { exemptionFile } from '../host/packages/needrestart.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
@@ -9,17 +10,10 @@ import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Route } from '../runbook/traffic.ts'
 import { orNull, runOk } from '../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../step-kit/step.ts'
-import { clientListeners, socketsMax } from './client-listeners.ts'
 import type { Haproxy } from './haproxy.ts'
 import { tellProxy } from './proxies.ts'
 import { askProxy } from './proxy-socket.ts'
-import {
-  clientForwarders,
-  forwarderUnits,
-  proxyUnit,
-  type RouteScene,
-  type RouteUnit,
-} from './route-units.ts'
+import { proxyUnit, type RouteScene, type RouteUnit } from './route-units.ts'
 import { openPortsOn } from './talkers/ports.ts'
 
 /** A unit of the route that is not as the runbook wants it. */
@@ -53,16 +47,6 @@ export async function sceneOf(
   return { runbook, route, loopback: null, isLazy: false, isSeen }
 }
 
-export async function forwarderDrift(context: NodesContext, scene: RouteScene, node: Host): Promise<Drift[]> {
-  const client = scene.route.forWallets ? await clientListeners(context, node) : null
-  const most = client?.process ? socketsMax(client.process, scene.route.proxies.length) : undefined
-  const ofClient = client === null ? [] : clientForwarders(scene, node.spec, client.eth, client.socket, most)
-  const found = await Promise.all(
-    [...forwarderUnits(scene, node.spec), ...ofClient].map((one) => driftOf(context, node, one, '')),
-  )
-  return found.flat()
-}
-
 export async function proxyDrift(
   context: NodesContext,
   scene: RouteScene,
@@ -78,7 +62,7 @@ export async function proxyDrift(
     : [drift(proxy, wanted, haproxy.path, 'runs with an older configuration')]
 }
 
-async function driftOf(
+export async function driftOf(
   context: NodesContext,
   host: Host,
   wanted: RouteUnit,
@@ -108,14 +92,19 @@ export function installUnit(spec: NodeSpec, { unit, what, files }: RouteUnit, ha
     file.path,
     isPiped ? `stdin:${bytesOf(files.slice(0, k)) + 1}:${bytesOf([file])}` : file.text,
   ])
+  const guardList = `${guardFiles(spec).kept}/admitted`
   return changes(
     `install ${what}`,
-    sh('install-route-unit.sh', { unit, haproxy, exemptions: exemptionFile(spec, unit) }, ...words),
+    sh(
+      'install-route-unit.sh',
+      { unit, haproxy, exemptions: exemptionFile(spec, unit), guardList },
+      ...words,
+    ),
     isPiped ? { stdin: files.map(({ text }) => text).join('') } : {},
   )
 }
 
-const drift = (host: Host, wanted: RouteUnit, haproxy: string, why: string): Drift => ({
+export const drift = (host: Host, wanted: RouteUnit, haproxy: string, why: string): Drift => ({
   host,
   unit: wanted.unit,
   what: `${wanted.what} ${why}`,

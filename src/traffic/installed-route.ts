@@ -3,14 +3,14 @@
 import { isIP } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
 import { type Command, changes, reads, script, sh } from '../base/command.ts'
-import { hostPort } from '../base/host-port.ts'
+import { hostPort, splitHostPort } from '../base/host-port.ts'
 import { everyLabelled } from '../host/labelled-lines.ts'
 import { defaults } from '../runbook/defaults.ts'
 import type { NodePaths, NodeSpec } from '../runbook/node-spec.ts'
 import type { SshLogin } from '../runbook/ssh-login.ts'
 import { onEach, runOk } from '../step-kit/run-command.ts'
 import type { NodesContext } from '../step-kit/step.ts'
-import { forwarded as offeredAs } from './route-units.ts'
+import { type Forwarder, forwarded as offeredAs } from './route-units.ts'
 
 /** A proxy in the words of a runbook. */
 export interface InstalledProxy {
@@ -23,11 +23,21 @@ export interface InstalledProxy {
   readonly listen: number | string
 }
 
+export interface InstalledForwarder extends Omit<Forwarder, 'files'> {
+  /** False when only its process is left. */
+  readonly isOn: boolean
+  /** Whether the kernel has its rule; `idle` when it does not listen, or the login cannot see the rules. */
+  readonly rule: 'loaded' | 'missing' | 'idle'
+}
+
 export interface InstalledRoute {
+  readonly forwarders: readonly InstalledForwarder[]
+  /** The address that the forwarders admit for each proxy, by its name. */
+  readonly admitted: ReadonlyMap<string, string>
   readonly proxies: readonly InstalledProxy[]
   /** The ports to which forwarders lead. */
   readonly forwarded: readonly number[]
-  /** Addresses that the guards admit to the forwarders, and that are no member's. They may be out of date. */
+  /** Addresses that the forwarders admit, and that are no member's. They may be out of date. */
   readonly outside: readonly string[]
 }
 
@@ -66,16 +76,31 @@ export function readRoute(
     return [{ name, port, listen: listenIn(bind) }]
   })
   const noted = all('noted').flatMap(notedIn)
-  const outside = hosts.flatMap(({ lines }) => {
+  const admits = all('admits').flatMap((line) => line.replaceAll("'", '').split(' '))
+  const named = admits.map((word) => word.split('=')).filter(([, address = '']) => isIP(address) !== 0)
+  const admitted = new Map(named.map(([name = '', address = '']) => [name, address]))
+  // Before 0.9.0 the guards kept the forwarders' ports.
+  const byGuards = hosts.flatMap(({ lines }) => {
     const [members = [], ...others] = lines('admitted').map((line) => line.split(' '))
     return others.flat().filter((address) => isIP(address) !== 0 && !members.includes(address))
   })
+  const outside = [...[...admitted.values()].filter((address) => !admits.includes(address)), ...byGuards]
   const proxies = [...running, ...noted]
   return {
+    forwarders: all('listens').flatMap((line) => forwarderIn(line, all('forwarder'))),
+    admitted,
     proxies: proxies.filter((one, k) => proxies.findIndex(({ name }) => name === one.name) === k),
     forwarded,
     outside: [...new Set(outside)],
   }
+}
+
+function forwarderIn(line: string, on: readonly string[]): InstalledForwarder[] {
+  const [unit = '', address = '', to, said] = line.split(' ')
+  const listen = splitHostPort(address)
+  if (listen === null || isIP(listen.host) === 0) return []
+  const rule = said === 'loaded' || said === 'idle' ? said : 'missing'
+  return [{ unit, listen, to: Number(to), isOn: on.includes(unit), rule }]
 }
 
 /** A note goes into runbooks and printed commands, so it may have only plain words. */

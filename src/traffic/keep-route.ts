@@ -8,8 +8,9 @@ import { refuseBlocked } from '../step-kit/finding.ts'
 import { onEach, orNull, runOk, stuck, until } from '../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../step-kit/step.ts'
 import type { Notes } from './facts.ts'
+import { forwarderDrift, routeOn } from './forwarders/drift.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
-import { forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
+import { proxyDrift, sceneOf } from './inspect-route.ts'
 import { noteProxies } from './installed-route.ts'
 import { release } from './intake.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
@@ -30,11 +31,20 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
     refuseBlocked([noListener(context, route.port, false, scene.isSeen)], true)
   // The forwarders come first, because a proxy that finds no producer lets users wait.
   await onEach(context.nodes, async (node) => {
-    for (const { install } of await forwarderDrift(context, scene, node)) await runOk(context, node, install)
+    // Only a forwarder that listens shows the address of a proxy behind NAT, so a change is followed by a second look.
+    if ((await installForwarders(context, scene, node)) && !context.dryRun)
+      await installForwarders(context, scene, node)
   })
   await onEach(proxiesOf(context), (proxy) => installProxy(context, scene, proxy))
   await noteProxies(context)
   return scene
+}
+
+/** Returns whether anything was missing. */
+async function installForwarders(context: NodesContext, scene: RouteScene, node: Host): Promise<boolean> {
+  const { drifts } = await forwarderDrift(context, scene, node, await routeOn(context, node))
+  for (const { install } of drifts) await runOk(context, node, install)
+  return drifts.length > 0
 }
 
 async function installProxy(context: NodesContext, scene: RouteScene, proxy: Host): Promise<void> {

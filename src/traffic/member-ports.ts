@@ -1,5 +1,4 @@
-// Raft has no authentication, and a forwarder offers a loopback port to the network. So each guard admits only members to the
-// one, and members and proxies to the other.
+// Raft has no authentication, so each guard admits only members to its port.
 
 import { isIP } from 'node:net'
 import { type Command, changes, reads, script } from '../base/command.ts'
@@ -7,14 +6,8 @@ import { rethrowIfStopped } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import { guardFiles } from '../host/guard/member-guard.ts'
 import { type Finding, warns } from '../step-kit/finding.ts'
-import { orNull, runOk, stuck } from '../step-kit/run-command.ts'
+import { runOk, stuck } from '../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../step-kit/step.ts'
-import { sceneOf } from './inspect-route.ts'
-import { proxiesOf } from './proxies.ts'
-import { forwardedPorts } from './route-units.ts'
-
-/** The addresses that may connect, by port. */
-type Admitted = ReadonlyMap<number, readonly string[]>
 
 /** A guard reads its list once a second. */
 const appliedMs = 2_000
@@ -22,21 +15,26 @@ const appliedMs = 2_000
 const listPath = ({ spec }: Host) => `${guardFiles(spec).kept}/admitted`
 const exposed = ({ nodes }: NodesContext) => nodes.filter(({ spec }) => !isLoopback(spec.address))
 
-async function admittedOn(context: NodesContext, host: Host): Promise<Admitted> {
+/** null when the guard has no list for Raft's port. */
+async function admittedOn(context: NodesContext, host: Host): Promise<string[] | null> {
   const read = script('if [ -e "$1" ]; then cat "$1"; fi', listPath(host))
   const lines = (await runOk(context, host, reads('read who may reach its ports', read))).split('\n')
-  const rows = lines.map((line) => line.trim().split(/\s+/)).filter(([port]) => Number(port) > 0)
-  return new Map(rows.map(([port, ...addresses]) => [Number(port), addresses]))
+  const rows = lines.map((line) => line.trim().split(/\s+/))
+  return rows.find(([port]) => Number(port) === host.spec.raftPort)?.slice(1) ?? null
 }
 
-const admit = (host: Host, admitted: Admitted): Command =>
+/** The further lines of a list from before 0.9.0 keep forwarders closed until those have their own rules. */
+const admit = (host: Host, addresses: readonly string[]): Command =>
   changes(
-    'let only members and proxies reach its ports',
+    "let only members reach Raft's port",
     script(
-      '. atomic-write.sh\nmkdir -p "$1"\nwrite_atomic "$2" "$3"',
+      `. atomic-write.sh
+mkdir -p "$1"
+further() { read -r line || :; while read -r line; do echo "$line"; done; }
+write_atomic "$2" "$(echo "$3"; [ ! -e "$2" ] || further < "$2")"`,
       guardFiles(host.spec).kept,
       listPath(host),
-      [...admitted].map((row) => row.flat().join(' ')).join('\n'),
+      [host.spec.raftPort, ...addresses].join(' '),
     ),
   )
 
@@ -61,92 +59,47 @@ export async function sourcesOf(
   return sources
 }
 
-async function wantedLists(context: NodesContext): Promise<(readonly [Host, Admitted])[]> {
+async function wantedLists(context: NodesContext): Promise<(readonly [Host, string[]])[]> {
   const targets = exposed(context)
   if (targets.length === 0) return []
-  const { route } = context.runbook.traffic
-  const scene = route === null ? null : await sceneOf(context, route)
-  const senders = [...new Set([...context.nodes, ...proxiesOf(context)])]
-  const sources = await Promise.all(senders.map((from) => sourcesOf(context, from, targets)))
-  return targets.map((host, k) => {
-    const all = sources.map((each) => each[k] ?? '')
-    const ports = scene === null ? [] : forwardedPorts(scene, host.spec)
-    const members = all.slice(0, context.nodes.length)
-    return [host, new Map([[host.spec.raftPort, members], ...ports.map((port) => [port, all] as const)])]
-  })
+  const sources = await Promise.all(context.nodes.map((from) => sourcesOf(context, from, targets)))
+  return targets.map((host, k) => [host, [...new Set(sources.map((each) => each[k] ?? ''))]])
 }
 
-/**
- * Compares the list with the present connections. A proxy may be behind NAT unless a connection arrives from its own address;
- * then everybody who is connected to a forwarder stays admitted.
- */
-async function besideConnections(context: NodesContext, host: Host, wanted: Admitted) {
-  const [raftPort, forwarder] = wanted.keys()
-  const outside = proxiesOf(context).filter((proxy) => !context.nodes.includes(proxy))
-  // A new host has no forwarder yet, and a new proxy is not admitted yet.
-  const tunnels = await Promise.all(
-    outside.map(({ remote }) =>
-      forwarder === undefined
-        ? null
-        : orNull(context, () => remote.tunnel({ host: host.spec.address, port: forwarder })),
-    ),
-  )
-  for (const tunnel of tunnels) tunnel?.on('error', () => undefined)
-  const filter = [...wanted.keys()].map((port) => `sport = :${port}`).join(' or ')
-  const list = reads('list the connections to its ports', ['ss', '-Htn', 'state', 'connected', filter])
-  const printed = await runOk(context, host, list).finally(() => {
-    for (const tunnel of tunnels) tunnel?.destroy()
-  })
-  const connected = [...printed.matchAll(/:(\d+) +\[?([0-9a-f.:]+)\]?:\d+/g)].map(([, port, from = '']) => ({
-    port: Number(port),
-    from,
-  }))
-  const ofProxies = wanted.get(forwarder ?? 0)?.slice(context.nodes.length) ?? []
-  const mayHaveNat = ofProxies.some((own) => !connected.some(({ from }) => from === own))
-  const more = connected.flatMap(({ port, from }) => (mayHaveNat && port !== raftPort ? from : []))
-  const admitted: Admitted = new Map(
-    [...wanted].map(([port, addresses]) => [
-      port,
-      [...new Set([...addresses, ...(port === raftPort ? [] : more)])],
-    ]),
-  )
-  const strangers = connected.filter(({ port, from }) => !admitted.get(port)?.includes(from))
-  return {
-    admitted,
-    shutOut: [...new Set(strangers.map(({ port, from }) => `${from} on port ${port}`))].join(', '),
-  }
+/** Who is connected to Raft's port now, and is no member. */
+async function shutOutBy(context: NodesContext, host: Host, members: readonly string[]): Promise<string> {
+  const { raftPort } = host.spec
+  const list = ['ss', '-Htn', 'state', 'connected', `sport = :${raftPort}`] as const
+  const printed = await runOk(context, host, reads('list the connections to its ports', list))
+  const connected = [...printed.matchAll(/:\d+ +\[?([0-9a-f.:]+)\]?:\d+/g)].map(([, from = '']) => from)
+  const strangers = [...new Set(connected)].filter((from) => !members.includes(from))
+  return strangers.map((from) => `${from} on port ${raftPort}`).join(', ')
 }
 
 /** Every node of the context must answer, because a list without it might shut it out. */
 export async function portFindings(context: NodesContext): Promise<Finding[]> {
-  const found = (await wantedLists(context)).map(async ([host, wanted]) => {
+  const found = (await wantedLists(context)).map(async ([host, members]) => {
     const has = await admittedOn(context, host)
-    const wrong = [...wanted].filter(([port, all]) => all.some((one) => !has.get(port)?.includes(one)))
-    if (wrong.length === 0) return []
-    const ports = `TCP ${wrong.map(([port]) => port).join(', ')}`
-    const { admitted, shutOut } = await besideConnections(context, host, wanted)
-    const what = wrong.some(([port]) => !has.has(port))
-      ? `evha does not limit ${ports} to members and proxies`
-      : `a member or a proxy is not admitted to ${ports}`
+    if (members.every((one) => has?.includes(one))) return []
+    const port = `TCP ${host.spec.raftPort}`
+    const what =
+      has === null ? `evha does not limit ${port} to members` : `a member is not admitted to ${port}`
     const finding = warns('member-ports', host.spec.name, {
-      what: `${what}; the fix shuts out ${shutOut || 'nobody who is connected now'}`,
+      what: `${what}; the fix shuts out ${(await shutOutBy(context, host, members)) || 'nobody who is connected now'}`,
       why: 'Raft has no authentication: anybody who reaches its port can stop the chain',
       cure: 'evha check RUNBOOK --fix',
       evidence: `${listPath(host)} is missing or differs`,
     })
-    return { ...finding, fix: { commands: [admit(host, admitted).argv], undo: `rm ${listPath(host)}` } }
+    return { ...finding, fix: { commands: [admit(host, members).argv], undo: `rm ${listPath(host)}` } }
   })
   return (await Promise.all(found)).flat()
 }
 
 export async function limitPorts(context: NodesContext): Promise<void> {
-  const written = (await wantedLists(context)).map(async ([host, wanted]) => {
-    const { admitted, shutOut } = context.dryRun
-      ? { admitted: wanted, shutOut: '' }
-      : await besideConnections(context, host, wanted)
-    await runOk(context, host, admit(host, admitted))
-    if (shutOut !== '')
-      context.tell(`${host.spec.name} shuts out ${shutOut}: that is neither a member nor a proxy`)
+  const written = (await wantedLists(context)).map(async ([host, members]) => {
+    const shutOut = context.dryRun ? '' : await shutOutBy(context, host, members)
+    await runOk(context, host, admit(host, members))
+    if (shutOut !== '') context.tell(`${host.spec.name} shuts out ${shutOut}: that is no member`)
   })
   await Promise.all(written)
 }
@@ -154,7 +107,7 @@ export async function limitPorts(context: NodesContext): Promise<void> {
 /** After a change of the hosts. A cluster without such lists gets them only from `check --fix`, which asks first. */
 export async function keepPortsLimited(context: NodesContext): Promise<void> {
   const lists = await Promise.all(exposed(context).map((host) => admittedOn(context, host)))
-  if (lists.every(({ size }) => size === 0)) return
+  if (lists.every((list) => list === null)) return
   await limitPorts(context)
   await context.sleep(appliedMs)
 }

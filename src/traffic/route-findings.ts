@@ -9,8 +9,9 @@ import { blocks, everyNode, type Finding, notes, tried, warns } from '../step-ki
 import { orNull, runOk, until } from '../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../step-kit/step.ts'
 import { clientFindings } from './client-listeners.ts'
+import { forwarderDrift, openFindings, routeOn } from './forwarders/drift.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
-import { type Drift, forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
+import { type Drift, proxyDrift, sceneOf } from './inspect-route.ts'
 import { sourcesOf } from './member-ports.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { newestSocket } from './proxy-config.ts'
@@ -25,19 +26,24 @@ import { attemptSocket } from './wallets/config.ts'
  */
 export async function trafficFindings(context: NodesContext, isDue: boolean): Promise<Finding[]> {
   const { route } = context.runbook.traffic
-  if (route === null) return []
+  if (route === null) {
+    // On a cluster any forwarder that the runbook lacks blocks already.
+    if (isDue) return []
+    const open = context.nodes.map((node) =>
+      tried([], node, async () => openFindings(context, node, await routeOn(context, node))),
+    )
+    return (await Promise.all(open)).flatMap((one) => one ?? [])
+  }
   const findings: Finding[] = []
   const scene = await sceneOf(context, route)
   const isNew = context.runbook.newChain !== null && !isDue
-  if (!scene.isSeen && !isNew) return [noListener(context, route.port, isDue, scene.isSeen)]
-  const found = await Promise.all([
-    ...context.nodes.map(async (node) => {
-      // A node that does not answer has a finding already.
-      const drifts = await tried([], node, () => forwarderDrift(context, scene, node))
-      const forwarder = drifts?.length === 0 ? targetOf(scene, node.spec).socket : undefined
-      const ofClient = await tried([], node, () => clientFindings(context, node, forwarder))
-      return [...(drifts ?? []).map((one) => driftFinding(one, isDue)), ...(ofClient ?? [])]
-    }),
+  const ofNodes = Promise.all(context.nodes.map((node) => nodeFindings(context, scene, node, isDue)))
+  if (!scene.isSeen && !isNew) {
+    const open = (await ofNodes).flatMap(({ isOpen, findings }) => (isOpen ? findings : []))
+    return [...open, noListener(context, route.port, isDue, scene.isSeen)]
+  }
+  const [nodes, ...found] = await Promise.all([
+    ofNodes,
     ...context.nodes.map((node) => tried([], node, () => selinuxFindings(context, scene, node))),
     ...proxiesOf(context).map((proxy) =>
       tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
@@ -46,7 +52,29 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
       .filter(({ spec }) => !route.proxies.includes(spec.name))
       .map((host) => tried([], host, () => retiredFindings(context, host))),
   ])
-  return [...findings, ...found.flatMap((one) => one ?? [])]
+  // The rule of a forwarder keeps such a proxy out, and no other firewall.
+  const isExplained = ({ id, host }: Finding) =>
+    id === 'proxy-link-closed' && nodes.some(({ unadmitted }) => unadmitted.includes(host))
+  return [
+    ...findings,
+    ...nodes.flatMap((one) => one.findings),
+    ...found.flatMap((one) => one ?? []).filter((one) => !isExplained(one)),
+  ]
+}
+
+/** A node that does not answer has a finding already. */
+async function nodeFindings(context: NodesContext, scene: RouteScene, node: Host, isDue: boolean) {
+  const installed = await tried([], node, () => routeOn(context, node))
+  const findings = installed === null ? [] : openFindings(context, node, installed)
+  const isOpen = findings.length > 0
+  const { drifts, unadmitted = [] } =
+    (installed &&
+      (await tried(isOpen ? findings : [], node, () => forwarderDrift(context, scene, node, installed)))) ??
+    {}
+  const forwarder = drifts?.length === 0 ? targetOf(scene, node.spec).socket : undefined
+  const ofClient = await tried([], node, () => clientFindings(context, node, forwarder))
+  findings.push(...(drifts ?? []).map((one) => driftFinding(one, isDue)), ...(ofClient ?? []))
+  return { findings, isOpen, unadmitted }
 }
 
 /** A proxy's own warning is among the findings of its HAProxy. */

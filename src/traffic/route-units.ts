@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { hostPort } from '../base/host-port.ts'
+import { isLoopback } from '../evnode/config/listeners.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
 import { execQuote } from '../evnode/unit/exec-start.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
@@ -19,6 +19,16 @@ export interface RouteUnit {
   readonly what: string
   readonly files: readonly { readonly path: string; readonly text: string }[]
 }
+
+/** A forwarder without its socket's file and its rule, which depend on who is admitted. */
+export interface Forwarder extends Pick<RouteUnit, 'unit' | 'files'> {
+  readonly listen: HostPort
+  /** The port to which it leads. */
+  readonly to: number
+}
+
+/** Nobody else reaches a loopback address, as in the lab. */
+export const needsRule = ({ host }: HostPort) => !isLoopback(host)
 
 /** With `container` the address is one in that container's own network. */
 export type Listener = HostPort & { readonly container?: string }
@@ -155,7 +165,7 @@ WantedBy=multi-user.target
 }
 
 /** The forwarders of one node: systemd's own program offers a loopback port on the node's private address. */
-export const forwarderUnits = (scene: RouteScene, spec: NodeSpec): RouteUnit[] =>
+export const forwarderUnits = (scene: RouteScene, spec: NodeSpec): Forwarder[] =>
   Object.values(hidden(scene, spec)).flatMap((to) => (to === null ? [] : forwarder(scene, spec, to)))
 
 /** The same for its execution client; `socket` is null without a WebSocket. */
@@ -165,7 +175,7 @@ export const clientForwarders = (
   eth: HostPort,
   socket: Listener | null,
   socketsMax?: number,
-): RouteUnit[] => [
+): Forwarder[] => [
   ...(directClient(spec) === null ? [forwarder(scene, spec, eth, scene.route.port)] : []),
   ...(socket === null ? [] : [forwarder(scene, spec, socket, scene.route.port + 1, socketsMax)]),
 ]
@@ -191,24 +201,19 @@ function forwarder(
   to: Listener,
   port = to.port,
   connectionsMax = Number.POSITIVE_INFINITY,
-): RouteUnit {
+): Forwarder {
   // The clients of one host have the same forwarded ports, each on its node's address.
   const isShared = runbook.nodes.filter((node) => isDeepStrictEqual(node.ssh, ssh)).length > 1
   const own = route.forWallets && isShared ? `-${rpc.port}` : ''
   const name = `evha-forward-${runbook.chain}-${port}${own}`
   const head = `# Written by evha.\n[Unit]\nDescription=Lets the proxies of ${runbook.chain} reach port ${to.port}\n`
-  const socket = `${head}
-[Socket]
-ListenStream=${hostPort(address, forwarded(port))}
-FreeBind=yes
-
-[Install]
-WantedBy=sockets.target
-`
+  const listen = { host: address, port: forwarded(port) }
+  // Its process has the socket too, and must not outlast the socket's rule.
+  const ends = needsRule(listen) ? `BindsTo=${name}.socket\n` : ''
   const { before, user, rights } = forwarderRights(to)
   // It logs each refused connection, five a second while the node is down. It takes an IPv6 address only without brackets.
   // A shutdown stops it after the node, which may take a while to hand over.
-  const service = `${head}StartLimitIntervalSec=0
+  const service = `${head}${ends}StartLimitIntervalSec=0
 Before=${unit}
 
 [Service]
@@ -220,10 +225,8 @@ CapabilityBoundingSet=${rights}
 `
   return {
     unit: `${name}.socket`,
-    what: `the forwarder to port ${to.port}`,
-    files: [
-      { path: `${paths.units}/${name}.service`, text: service },
-      { path: `${paths.units}/${name}.socket`, text: socket },
-    ],
+    listen,
+    to: to.port,
+    files: [{ path: `${paths.units}/${name}.service`, text: service }],
   }
 }

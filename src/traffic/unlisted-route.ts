@@ -47,9 +47,13 @@ export async function unlistedRoute(context: NodesContext, members: readonly Hos
   const notes = lacking.flatMap(({ name, ssh }) =>
     ssh === undefined ? [] : `${notesDir(member.spec)}/${name}`,
   )
+  // Before 0.9.0 a forwarder's process outlasted its socket.
+  const sockets = `evha-forward-${chain}-[0-9]*.socket`
   const removals = [
     ...(traffic.route === null && forwarded.length > 0
-      ? [`(cd ${member.spec.paths.units} && systemctl disable --now evha-forward-${chain}-[0-9]*.socket)`]
+      ? [
+          `(cd ${member.spec.paths.units} && systemctl disable --now ${sockets} ${sockets.replace(/socket$/, 'service')})`,
+        ]
       : []),
     ...(notes.length === 0 ? [] : [`rm -f ${notes.join(' ')}`]),
   ]

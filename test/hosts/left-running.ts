@@ -32,7 +32,7 @@ function mayInstall(args: readonly string[], { stdout }: Ended, host: string): b
 
 /** A report names the forwarders of a chain with a `*` in the place of their port. */
 const isTold = (told: string, name: string) =>
-  [name.replace(/\.service$/, ''), name.replace(/\d+\.(service|socket)$/, '*')].some((one) =>
+  [name.replace(/\.service$/, ''), name.replace(/(rule-)?\d+\.(service|socket)$/, '*')].some((one) =>
     told.includes(one),
   )
 

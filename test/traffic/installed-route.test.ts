@@ -10,6 +10,7 @@ import { clusterRoute } from '../../src/operate/init/init-route.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import type { Host, NodesContext } from '../../src/step-kit/step.ts'
+import { withSocket } from '../../src/traffic/forwarders/rule.ts'
 import { noteProxies } from '../../src/traffic/installed-route.ts'
 import { clientForwarders, forwarderUnits, proxyUnit } from '../../src/traffic/route-units.ts'
 import { unlistedRoute } from '../../src/traffic/unlisted-route.ts'
@@ -22,8 +23,11 @@ const write = (path: string, text: string) => {
   writeFileSync(path, text, { mode: 0o755 })
 }
 
-/** Hosts with this route, each in a directory. `isNoted` is false for a route of a release before 0.7.0. */
-async function installed(traffic: string, { db = 'testapp', loopback = '', isNoted = true } = {}) {
+/** Hosts with this route, each in a directory. `isNoted` is false for a route of a release before 0.7.0, `isByGuards` true before 0.9.0. */
+async function installed(
+  traffic: string,
+  { db = 'testapp', loopback = '', isNoted = true, isByGuards = false } = {},
+) {
   const dir = scratch()
   const runbookWith = (more: string) =>
     runbookFromText(
@@ -66,17 +70,23 @@ ${[1, 2, 3].map((k) => `  - { name: node-${k}, ssh: root@192.0.2.${k}, address: 
   for (const { spec } of [...nodes, ...others]) {
     const isNode = spec.name.startsWith('node-')
     const eth = { host: '127.0.0.1', port: 8545 }
+    const forwarders = [
+      ...forwarderUnits(scene, spec),
+      ...(route.forWallets ? clientForwarders(scene, spec, eth, { ...eth, port: 8546 }) : []),
+    ]
+    const members = nodes.map((one) => one.spec.address)
+    const outside = others.map((one) => [one.spec.name, one.spec.address] as const)
+    const proxies = new Map(isByGuards ? [] : outside)
     const units = [
       ...(route.proxies.includes(spec.name)
         ? [proxyUnit(scene, spec, { path: '/haproxy', hasIpv6: true })]
         : []),
-      ...(isNode ? forwarderUnits(scene, spec) : []),
-      ...(isNode && route.forWallets ? clientForwarders(scene, spec, eth, { ...eth, port: 8546 }) : []),
+      ...(isNode ? forwarders.map((one) => withSocket('demo', spec, one, { members, proxies })) : []),
     ]
     for (const { path, text } of units.flatMap(({ files }) => files)) write(path, text)
-    const members = nodes.map((one) => one.spec.address).join(' ')
-    const admitted = `5001 ${members}\n8331 ${[members, ...others.map((one) => one.spec.address)].join(' ')}\n`
-    if (isNode) write(`${spec.paths.evha}/guard/admitted`, admitted)
+    const admitted = `5001 ${members.join(' ')}\n8331 ${[...members, ...new Map(outside).values()].join(' ')}\n`
+    if (isNode)
+      write(`${spec.paths.evha}/guard/admitted`, isByGuards ? admitted : `5001 ${members.join(' ')}\n`)
   }
   if (isNoted) await noteProxies(whole)
   const named = ({ spec, remote }: Host, name = spec.name) =>
@@ -123,6 +133,7 @@ test.each([
 
 test.each([
   [9090, { loopback: '127.0.0.1' }],
+  [9090, { isByGuards: true }],
   [8545, { db: 'evm-single' }],
 ])('a proxy for port %i of which no member has a note is found by its address', async (port, wish) => {
   const hosts = await installed(`{ port: ${port}, listen: 80, proxies: [${edge}] }`, {

@@ -41,8 +41,11 @@ export interface Fixed {
 
 const unmeasured: readonly Finding['id'][] = ['not-checked', 'host-lost', 'login-failed']
 
-/** While one of these stands, `check` cannot see the next fix: the proxy's unit names the HAProxy that its host has. */
-const hideFixes: readonly Finding['id'][] = ['haproxy-missing']
+/**
+ * While one of these stands, `check` cannot see the next fix. The proxy's unit names the HAProxy that its host has. Only a forwarder
+ * that listens shows the address of a proxy behind NAT. A retired proxy stays admitted until it is removed.
+ */
+const hideFixes: readonly Finding['id'][] = ['haproxy-missing', 'route-not-installed', 'proxy-retired']
 
 /** A host's other fixes were planned from its damaged files, and could write the damage back. So they wait for the next round. */
 export const fixableNow = (findings: readonly Finding[]): Finding[] =>

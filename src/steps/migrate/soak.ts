@@ -20,7 +20,7 @@ export const soak: MigrationStep<'soak'> = {
   name: 'soak',
   plan: ({ runbook }) => [
     "let each unit start only with a member's configuration, and with the volumes of its store",
-    "let only members reach Raft's port, and only members and proxies the forwarders",
+    "let only members reach Raft's port",
     `watch every node and DA for ${runbook.window.soakSeconds} s, to see that blocks come and that no height is signed twice`,
   ],
   apply: async (context) => {
