@@ -10,6 +10,7 @@ import { endsWell, surprise } from '../bench/surprises/surprise.ts'
 import { filesOf } from '../hosts/files.ts'
 import { addressOf, type Hosts, homeOf, type Started } from '../hosts/hosts.ts'
 import { expectAborted, expectFinished, expectReturned, expectRolledBack } from '../hosts/promised.ts'
+import { closedDuring, strangerStages } from '../hosts/strangers.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { touchWrapperDir, withoutPause } from '../hosts/without-pause.ts'
 import { includesHead, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
@@ -77,8 +78,15 @@ async function timeOf(hosts: Hosts, height: number, host = 'node-1'): Promise<nu
 
 journey(
   'there and back',
-  { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }) } },
+  {
+    setUps: {
+      units: onHosts(3, { intake }),
+      five: onHosts(5, { intake }),
+      strangers: onHosts(3, { intake: '127.0.0.1:9090' }),
+    },
+  },
   (stage, setUp) => {
+    if (setUp === 'strangers') return strangerStages(stage)
     let files: ReadonlyMap<string, string>
     let longestMs = 0
     const witnessed: (...all: Parameters<typeof unnoticed>) => Promise<void> = async (hosts, work) => {
@@ -89,7 +97,7 @@ journey(
       const config = 'defaults\n  mode http\nfrontend own\n  bind :8080\n  http-request return status 418\n'
       await runOnHost(hosts, 'da', 'cat > /etc/haproxy/haproxy.cfg && systemctl start haproxy', config)
       const own = await invocationOn(hosts, 'da', 'haproxy')
-      await withRoute(hosts)
+      await closedDuring(hosts, () => withRoute(hosts))
       expect([
         await invocationOn(hosts, 'da', 'haproxy'),
         hosts.file('da', '/etc/haproxy/haproxy.cfg'),
@@ -111,7 +119,7 @@ journey(
         expect((await expectExit(hosts, 4, 'migrate RUNBOOK')).said).toContain(
           'node-1 sends straight to node-2, node-3',
         )
-        await expectExit(hosts, 5, 'abort')
+        await closedDuring(hosts, () => expectExit(hosts, 5, 'abort'))
         expectAborted(hosts, files)
         expect(await invocationOn(hosts, 'node-1')).toBe(sequencer)
       },
@@ -224,7 +232,7 @@ journey(
         expect((pace?.beforeMs ?? 0) / ((to - from) / 20)).toBeCloseTo(1, 0)
         expectRolledBack(hosts, files)
         await hosts.fault('kill', 'node-2')
-        await hosts.fault('boot', 'node-2')
+        await closedDuring(hosts, () => hosts.fault('boot', 'node-2'))
         expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
         await includesHead(hosts, ['node-1'])
       },
@@ -296,11 +304,8 @@ journey(
           `journalctl -b -u ev-node -o cat | grep 'went back from height ${had} '`,
         )
         const cutMs = Date.now()
-        await goesAlone(
-          hosts,
-          `recover RUNBOOK --lost ${hosts.names.filter((host) => host !== leader).join()}`,
-          'recover',
-        )
+        const lost = hosts.names.filter((host) => host !== leader)
+        await closedDuring(hosts, () => goesAlone(hosts, `recover RUNBOOK --lost ${lost.join()}`, 'recover'))
         expect(await timeOf(hosts, had, leader)).toBeLessThan(cutMs)
       },
     )
