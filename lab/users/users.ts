@@ -91,9 +91,13 @@ export class Users {
       })),
     )
     const lost = () => all.filter(({ body, isAccepted }) => isAccepted && !this.#found.has(body)).length
+    const read = async () => {
+      for (const node of nodes) await this.readFrom(async () => connect(node))
+    }
+    // The first reading of a long chain may take longer than the wait, and ends at the head of its beginning.
+    await read()
     const deadlineMs = Date.now() + sealedMaxMs
-    do for (const node of nodes) await this.readFrom(async () => connect(node))
-    while (lost() > 0 && Date.now() < deadlineMs && (await sleep(200, true)))
+    while (lost() > 0 && Date.now() < deadlineMs && (await sleep(200, true))) await read()
     if (this.#read === 0) throw new Error('no node gives its blocks')
     return {
       sent: all.length,
