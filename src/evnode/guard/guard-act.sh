@@ -153,6 +153,7 @@ resign() { end 0; }
 # A restart does not help when the cause lies elsewhere, so each one doubles the patience.
 count_stall() { note stalls $((stalls < 5 ? stalls + 1 : 5)); }
 end_stalled() { count_stall && end 5; }
+resign_stalled() { count_stall && resign; }
 
 end_stale() {
   ((committed >= logged)) || count_stall

@@ -3,7 +3,7 @@
 # Each role has its named conditions first, and then its decision, in which the first match wins.
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
-peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 slowMax=60 comparedMax=60
+peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 slowMax=60 comparedMax=60 submitMax=60
 # For the node's default DA; read_pace sets them for the member's.
 scrapeWait=1 daBlock=6 finalWait=15 pausedMax=78 submitWait=36
 
@@ -27,11 +27,14 @@ choose() { action=$1 why=${2:-}; }
 is_spare() { ((voters >= quorum)); }
 has_quorum() { ((voters + 1 >= quorum)); }
 blocks_come() { ((logIdle <= rest + 5)); }
+# A node that signs its submissions exits at its start unless their endpoint answers. Only a submission shows that it does.
+can_start_again() { ! has_tx_signer || ((unsentAge <= submitWait)); }
 # Guards take turns, so that two of them never spend the same spare vote.
-may_spend_vote() { is_spare && ((isTurn)); }
+may_spend_vote() { is_spare && ((isTurn)) && can_start_again; }
 # A chain that is down already loses nothing by a restart.
 may_leave() { ! blocks_come || may_spend_vote; }
 can_work() { [[ $disk != bad && $client != bad ]]; }
+lacks_da() { [[ $da != ok && $da != unknown ]]; }
 # is_overdue TIME LIMIT: a restart does not help when the cause lies elsewhere, so each one doubles the limit.
 is_overdue() { (($1 > $2 << stalls)); }
 
@@ -139,7 +142,7 @@ may_hand_over() { ((finalPeers >= quorum)) || may_spend_vote; }
 # A leader never reads DA, so it includes nothing more if it was elected before it had read the last leader's submissions.
 as_stuck_leader() {
   if ((!isDaPaused)); then
-    if has_healthy_successor && may_pause_da && may_use_remedy; then choose pause_da; fi
+    if has_healthy_successor && may_pause_da && may_use_remedy && can_start_again; then choose pause_da; fi
   elif is_pause_useless; then choose resume_da
   elif followers_have_read && may_hand_over; then choose hand_over_for_finality; fi
 }
@@ -162,7 +165,14 @@ as_stuck_follower() {
 
 # --- A leader that signs
 
-makes_no_block() { is_overdue "$idle" $(((hasProduced ? stallMax : peerWait) + blockWait)); }
+# A block that has overtaxed the last leader may overtax each one, and the next inherits more. So their failures count like its own.
+is_overdue_as_leader() { is_overdue "$1" "$2" && (($1 > $2 << failedLeaders)); }
+makes_no_block() {
+  local limit=$(((hasProduced ? stallMax : peerWait) + blockWait))
+  if ((barriers > 0)); then is_overdue_as_leader "$idle" "$limit"; else is_overdue "$idle" "$limit"; fi
+}
+# A client that is silent may only be busy. The first failover shows that, and later leaders give it the time of a stall.
+has_waited_for_client() { ((stalls + failedLeaders == 0)) || is_overdue_as_leader "$entryIdle" "$stallMax"; }
 # The next leader would stall for the same reason.
 stalls_for_others() { ((waitsForDa)) || ! has_quorum || [ "$da" = bad ]; }
 # No member starts without the KMS, and only a leader can try it. So one other member tries, late, and then stays.
@@ -171,7 +181,18 @@ may_give_up_on_kms() { ((hasProduced && idle > kmsMax + blockWait)) && is_spare;
 # Only another leader shows whether this one is the slow one. A leader under which nothing has changed shows that the fault is shared,
 # so it stays, unless it has a fault of its own.
 is_too_slow() { ((slowAge >= slowMax)) && { ((!wasElectedSlow)) || [ -n "$fault" ]; }; }
-may_leave_slow_lead() { is_spare && ((soundPeers > 0)) && has_budget && ! stalls_for_others; }
+may_leave_slow_lead() { is_spare && ((soundPeers > 0)) && has_budget && can_start_again && ! stalls_for_others; }
+
+# The node gives a submission no deadline. It may also rest for hours, until it has a full blob or enough blocks.
+is_submission_overdue() {
+  [[ ${setting[da.batching_strategy]:-} != size && ${setting[da.batch_min_items]:-1} == [01] ]] || return 1
+  ((unsentAge > submitWait + submitMax && unsentAge > 2 * sendTime && roleAge > submitWait + submitMax))
+}
+# A trial that fails here and passes on a peer shows that the fault is this member's. Any other may be shared, so one other leader tries.
+may_leave_for_da() {
+  ((aloneWithoutDa > daLossMax)) && is_spare && { ! blocks_come || { has_budget && ((fitPeers > departingPeers)); }; } || return 1
+  [ "$da" != has-failed ] || { ((!wasElectedUnsent)) && can_start_again; }
+}
 
 # A new leader may be waiting for DA, or this member may be elected in a moment. A guard that compares with DA must reach it.
 may_wait_for_da() {
@@ -193,12 +214,15 @@ as_leader() {
   if ((hasSuccessor)); then choose hand_over
   elif ((isStopping)); then as_stopping_leader
   elif [ "$disk" = bad ] && ((idle > 3)); then
-    if is_spare; then choose resign "This member leads, and its disk hangs or is full."; fi
+    if is_spare && is_overdue_as_leader "$idle" 3; then choose resign_stalled "This member leads, and its disk hangs or is full."; fi
   elif [ "$client" = bad ] && ((idle > 1)); then
-    if is_spare && ((fitPeers > 0)); then choose resign "This member leads, and its execution client does not answer."; fi
-  elif ((aloneWithoutDa > daLossMax)) && is_spare && { ! blocks_come || { has_budget && ((fitPeers > departingPeers)); }; }; then
-    why="This member leads, and its DA node does not answer. Another member's does."
-    [ "$da" = bad ] || why="This member leads, and cannot submit to DA. Another member can."
+    if is_spare && ((fitPeers > 0)) && has_waited_for_client; then choose resign_stalled "This member leads, and its execution client does not answer."; fi
+  elif may_leave_for_da; then
+    case $da in
+      bad) why="This member leads, and its DA node does not answer. Another member's does." ;;
+      has-failed) why="This member leads, and has submitted no block for $unsentAge s, although DA answers. Another member may succeed." ;;
+      *) why='This member leads, and cannot submit to DA. Another member can.' ;;
+    esac
     if blocks_come; then choose hand_over_for_da "$why"; else choose end_stalled "$why"; fi
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."

@@ -42,6 +42,7 @@ initial_facts() {
   behindAge=0       # for how long the store has lacked committed blocks
   isLive=0          # it has stored a block that was made in its lifetime
   isCalm=0          # it does so now
+  calmAge=0         # for how long
   listens=0         # it takes blocks from Raft
   slowAge=0         # for how long blocks have come at less than two thirds of their usual pace
   wasElectedSlow=0  # they did so before it led, and have done so since
@@ -53,13 +54,16 @@ initial_facts() {
   hasSigned=0       # that term has a block
   runsAsLeader=0    # the leader's part of the node has started
   hasProduced=0     # it has stored a block as the leader
+  failedLeaders=0   # those before it that began a block and never finished it, since the chain last ran well
 
   # What it needs
   disk=unknown      # ok, bad, unknown or slow
   client=unknown    # ok, bad or unknown, of its execution client
-  da=unknown        # the same of its DA node, or cannot-submit
+  da=unknown        # the same of its DA node, or cannot-submit: it fails a trial; or has-failed: it passes, and the node has not submitted
   fault=''          # what would keep it from serving as the leader, although it follows: da, disk or pace
   unsentAge=0       # for how long no waiting block has reached DA
+  sendTime=0        # how long blocks have lately waited until they did
+  wasElectedUnsent=0 # none did under the last leader, and none has since
   aloneWithoutDa=0  # for how long only this member has been without DA
   waitsForDa=0      # the node pauses, because too many blocks are not on DA
   waitsForKms=0     # it waits for a signature

@@ -11,6 +11,8 @@
 . guard-clock.sh
 
 declare -A jobPid jobAt since
+# After so many blocks and so many calm seconds the chain runs well, and failed leaders are forgotten. So many of them double a wait.
+goodBlocks=20 goodSeconds=20 failedLeadersMax=4
 
 # The id of a job that has ended may belong to another process by now.
 is_running() {
@@ -160,12 +162,21 @@ observe_listening() {
   if ((!wasHeld || now - openedAt > (isLogged ? 2 * peerWait : stored < committed ? peerWait : 5))) || has_logged 'syncer started' all; then listens=1 roseAt=$now; fi
 }
 
+# Guards share no record, but each Raft log shows how the last leaders have ended. It is read once for each block that is late.
+observe_failed_leaders() {
+  ((idle > 1 && logged > ${lateBlock:-0})) || return 0
+  lateBlock=$logged
+  number=$(raft_entries $((logged - goodBlocks)) 2>/dev/null | count_unfinished "$lastTerm")
+  ((number <= failedLeaders)) || failedLeaders=$((number < failedLeadersMax ? number : failedLeadersMax))
+}
+
 observe_stall() {
   local before=$submitted pendingMax=${setting[node.max_pending_headers_and_data]:-0}
-  ask_submitted
+  observe_failed_leaders
+  ask_submitted && count_submitted "$submitted"
   waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
   if [[ $pendingMax =~ ^[1-9][0-9]{0,17}$ ]] && ((stored - submitted >= pendingMax)); then waitsForDa=1; fi
-  if [[ $da == bad || $da == cannot-submit ]]; then lasts aloneWithoutDa $((fitPeers > 0 && submitted == before)); else lasts aloneWithoutDa 0; fi
+  if lacks_da; then lasts aloneWithoutDa $((fitPeers > 0 && submitted == before)); else lasts aloneWithoutDa 0; fi
   # Its wait begins anew when DA is back.
   if ((idle > stallMax)) && { ((waitsForDa)) || [ "$da" = bad ]; }; then roseAt=$((now - 6)); fi
   if [ "${setting[signer.signer_type]:-}" = kms ] && ((barriers > 1)) && ! has_logged 'AccessDenied|PermissionDenied|Unauthenticated|ExpiredToken|UnrecognizedClient' 20; then
@@ -228,8 +239,10 @@ observe_each_second() {
   idle=$((now - roseAt))
   observe_needs
   isCalm=$((isLive && idle <= rest + 1 && quiet == 0 && !isCutOff))
-  [[ $hold != none || $disk$client$da != *bad* && $da != cannot-submit ]] || isCalm=0
+  if [ "$hold" = none ] && { ! can_work || lacks_da; }; then isCalm=0; fi
   ((!isCalm || wasCalm)) || { hasFollowerRpc=0 && lasts aloneWithoutDa 0; }
+  lasts calmAge "$isCalm"
+  ((calmAge < goodSeconds)) || failedLeaders=0
   if ((!isCalm)); then observe_trouble
   elif is_finality_late || ((isDaPaused || isStopping || 2 * slowAge >= slowMax || 4 * comparedAge > comparedMax)); then observe_log_and_peers
   else

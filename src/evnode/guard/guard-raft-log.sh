@@ -123,3 +123,13 @@ last_executed() {
     $3 "" == term "" { isSeen = 1; barriers += $2 == barrier }
     isSeen && $2 == block { printf "%.0f\n", $4 + (barriers > 1); exit }' <<< "$2"
 }
+
+# count_unfinished TERM: reads the lines of raft_entries, and prints how many leaders before that term have ended inside a block.
+# One barrier without any block is a leader that its guard has held.
+count_unfinished() {
+  awk -v own="$1" -v block="$blockEntry" -v barrier="$barrierEntry" '
+    $3 "" == own "" || $3 in hasBlock { next }
+    $2 == block { hasBlock[$3] }
+    $2 == barrier { barriers[$3]++ }
+    END { for (term in barriers) count += barriers[term] > 1 || term in hasBlock; print count + 0 }'
+}

@@ -12,7 +12,7 @@ import { type Da, FakeDa, listening, refusal } from './fake-da.ts'
 /** No block has reached DA for a minute. `logs` is whether the node has logged failed submissions. */
 const stalled = `print_config() { cat "$home/config/evnode.yaml"; }
 has_logged() { ((logs)); }
-logs=0 stored=12 submittedBoth=7 unsentAge=60 submitWait=36
+logs=0 roleAge=999 sendTime=6 stored=12 submittedBoth=7 unsentAge=60 submitWait=36
 probe() { probe_da; read -r da < "$volatile/da"; echo "$da"; }`
 
 const probed = (da: Partial<Da>, commands = 'probe') =>
@@ -49,11 +49,19 @@ test('a member that has failed as the leader stays unable until its access chang
   // Its next process has not counted the submitted blocks yet.
   const restarted = `${stalled}\nsubmittedBoth=0 unsentAge=0 probe`
   const url = `http://127.0.0.1:${await listening(createServer(fake.serve))}`
-  expect(await fake.run(failsAsLeader, url)).toBe('cannot-submit')
-  expect(await fake.run(restarted, url)).toBe('cannot-submit')
+  expect(await fake.run(failsAsLeader, url)).toBe('has-failed')
+  expect(await fake.run(restarted, url)).toBe('has-failed')
   fake.da = { ...fake.da, balances: { '': 90_000 } }
   expect(await fake.run(restarted, url)).toBe('ok')
-  expect(await fake.run(`${failsAsLeader}\nsubmittedBoth=8 probe`, url)).toBe('cannot-submit\nok')
+  expect(await fake.run(`${failsAsLeader}\nsubmittedBoth=8 probe`, url)).toBe('has-failed\nok')
+})
+
+test('a submission that logs nothing has failed when it is overdue, and DA makes blocks', async () => {
+  const commands = 'role=leader; probe; unsentAge=97 probe'
+  expect([await probed({}, commands), await probed({ isFrozen: true }, commands)]).toEqual([
+    'ok\nhas-failed',
+    'ok\nok',
+  ])
 })
 
 test('a member with an empty account has a fault while another submits, until it has funds', async () => {

@@ -76,11 +76,11 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ['it waits for its peers', 'idle=35 hasProduced=0', 'none'],
   ['the chain is lazy', 'idle=61 blockWait=125', 'none'],
   ["its leader's part has failed", 'idle=6 hasFollowerRpc=1', 'end_stalled'],
-  ['its disk hangs', 'idle=4 disk=bad', 'resign'],
+  ['its disk hangs', 'idle=4 disk=bad', 'resign_stalled'],
   ['its disk is slow, and blocks come', 'disk=bad', 'none'],
   ['its disk hangs, and the quorum needs it', 'idle=99 disk=bad voters=1', 'none'],
   ['its disk hangs, and so does its RPC', 'role=silent disk=bad quiet=5', 'resign'],
-  ['its client is silent', 'idle=4 client=bad', 'resign'],
+  ['its client is silent', 'idle=2 client=bad', 'resign_stalled'],
   ['all clients are silent', 'idle=99 client=bad fitPeers=0', 'none'],
   ['only it has lost DA', 'da=bad aloneWithoutDa=31', 'hand_over_for_da'],
   ['only it cannot submit', 'da=cannot-submit aloneWithoutDa=31', 'hand_over_for_da'],
@@ -142,6 +142,50 @@ table(
     ['the same, and nobody else leads', 'idle=40 clock=other', ''],
   ],
 )
+
+table(
+  'the last leader has failed inside a block',
+  `${elected} hold=none hasProduced=1 failedLeaders=1`,
+  action,
+  [
+    ["this one's client is silent too", 'client=bad idle=30 entryIdle=30', 'none'],
+    ['it stays so', 'client=bad idle=31 entryIdle=31', 'resign_stalled'],
+    ['two have failed', 'client=bad idle=60 entryIdle=60 failedLeaders=2', 'none'],
+    ['it was this member', 'client=bad idle=30 entryIdle=30 failedLeaders=0 stalls=1', 'none'],
+    ['a lazy chain had rested before that block', 'client=bad idle=60 entryIdle=5', 'none'],
+    ["this one's disk hangs", 'disk=bad idle=6', 'none'],
+    ['it goes on hanging', 'disk=bad idle=7', 'resign_stalled'],
+    ['this one does not finish its block', 'barriers=2 idle=40', 'none'],
+    ['it never does', 'barriers=2 idle=41', 'end_stalled'],
+    ['this one begins no block, which is another fault', 'idle=21', 'end_stalled'],
+  ],
+)
+
+const signs = '; setting[da.tx_signer.enabled]=true'
+
+table(
+  'a leader does not submit, although its trial of DA passes',
+  `${elected} hold=none hasProduced=1 da=has-failed unsentAge=70 aloneWithoutDa=31`,
+  action,
+  [
+    ['it is the first', '', 'hand_over_for_da'],
+    ['the last leader did not submit either', 'wasElectedUnsent=1', 'none'],
+    ['the same, and its trial fails', 'wasElectedUnsent=1 da=cannot-submit', 'hand_over_for_da'],
+    ['its endpoint may refuse its next start', signs, 'none'],
+    ['the same, and too many blocks wait for DA', `logIdle=99 idle=99 waitsForDa=1 ${signs}`, 'none'],
+    ['the same, and it is slow', `slowAge=60 soundPeers=1 ${signs}`, 'none'],
+    ['only its own endpoint takes no connection', `da=cannot-submit ${signs}`, 'hand_over_for_da'],
+  ],
+)
+
+table('a submission is overdue', 'unsentAge=97 roleAge=999 sendTime=7', 'is_submission_overdue && echo yes', [
+  ['DA was quick', '', 'yes'],
+  ['DA may be slow', 'unsentAge=96', ''],
+  ['DA has been slow', 'sendTime=49', ''],
+  ['the leader is new', 'roleAge=96', ''],
+  ['it waits for a full blob', '; setting[da.batching_strategy]=size', ''],
+  ['it waits for more blocks', '; setting[da.batch_min_items]=100', ''],
+])
 
 table('a leader makes too few blocks', `${elected} hold=none hasProduced=1 slowAge=60 soundPeers=1`, action, [
   ['another member could serve', '', 'leave_slow_lead'],
@@ -208,6 +252,8 @@ table(
     ['it never shows a rest', 'successorAge=49', 'pause_da'],
     ['it has waited long for a successor, and not yet for a rest', 'lateAge=99 successorAge=1', 'none'],
     ['the height only rises late', 'isDaLevel=1 finalIdle=5', 'none'],
+    ['it signs its submissions', `isDaLevel=1 ${signs}`, 'pause_da'],
+    ['its endpoint may refuse its next start', `isDaLevel=1 unsentAge=37 ${signs}`, 'none'],
     ['its last hand-over was in vain', 'isDaLevel=1 heals=1', 'none'],
     ['no follower has read DA', 'isDaLevel=1 finalPeers=0', 'none'],
     ['the quorum needs it', 'isDaLevel=1 voters=1 finalPeers=1', 'none'],
@@ -256,6 +302,7 @@ table("a follower's included height stays", `${member} role=follower ${notFinal}
   ['two publications have not helped', 'cause=repeated causeAge=999 publications=2', 'none'],
   ['its DA node has just got the block', 'cause=unread causeAge=16', 'none'],
   ['it has missed the block', missed, 'end_unread'],
+  ['it has, and its endpoint may refuse its next start', `${missed} unsentAge=37 ${signs}`, 'none'],
   ['it is still walking through DA', `${missed} finalIdle=600 walkTime=600`, 'none'],
   ['it must have reached the block', `${missed} finalIdle=601 walkTime=600`, 'end_unread'],
   ['its budget is spent, and there was an election', `${missed} spent=3 explained=1`, 'end_unread'],
@@ -443,6 +490,16 @@ test.each([
     [ -z '${earlier}' ] || write_durably "$kept/rolled-back-from" '${earlier}'`
   const read = 'number_in "$kept/rolled-back-from"; echo "$number"; rm -r "$kept"'
   expect(run(facts, `roll_back_if_in_doubt; ${read}`)).toBe(noted)
+})
+
+// An entry is `TYPE TERM`, the last one first: 0 is a block, 1 a leader's first entry, and 4 a barrier.
+test.each([
+  ['was killed between two blocks', '4 09,1 09,0 08,4 08,4 08', '0'],
+  ['waited for its client', '4 09,1 09,4 08,0 08,4 08,4 08', '1'],
+  ['was held by its guard', '1 09,4 08,1 08,0 07', '0'],
+  ['failed in its first block, as the one before it had later', '1 09,4 08,4 08,1 08,4 07,4 07,0 07', '2'],
+])('the Raft log shows that the last leader %s', (_, entries, count) => {
+  expect(run('', `tr , '\\n' <<< '${entries}' | sed 's/^/1 /' | count_unfinished 09`)).toBe(count)
 })
 
 // shellcheck finds any other misspelt name (script/shellcheck).

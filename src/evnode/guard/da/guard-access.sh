@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # What the guard finds out about its member's own DA node: whether it answers, takes submissions, or is gone.
+. guard-compare.sh
 . guard-da.sh
 . guard-pause-da.sh
 . guard-republish.sh
@@ -51,23 +52,32 @@ try_submission() {
   ((isTaken && ${funds:-$feeMin} >= feeMin)) && takes_waiting_blocks
 }
 
-# DA is tried only while no block reaches it. Not every cause shows in that trial, so a member that has failed as the leader
+# A submission that hangs logs nothing. It is the node's fault only while DA makes blocks.
+has_failed_to_submit() {
+  [ "$role" = leader ] && ((unsentAge > submitWait)) || return 1
+  has_logged 'DA layer submission failed' all "--since=-$((2 * daBlock + 20))s" || { is_submission_overdue && daWait=10 ask_synced_head; }
+}
+
+# Sets $da. DA is tried only while no block reaches it. Not every cause shows in that trial, so a member that has failed as the leader
 # counts as unable until its access changes or another member submits. That keeps the lead from circling.
-cannot_submit() {
-  local height=0 failed='' access hasFailed=0 isAble=1
+judge_submissions() {
+  local height=0 failed='' access
+  da=ok
   { read -r height failed < "$volatile/refused"; } 2>/dev/null
   if [ -n "$failed" ] && ((submittedBoth > height)); then failed='' && rm -f "$volatile/refused"; fi
-  if [ "$role" = leader ] && ((unsentAge > submitWait)) && has_logged 'DA layer submission failed' all "--since=-$((2 * daBlock + 20))s"; then hasFailed=1; fi
+  ! has_failed_to_submit || da=has-failed
   # With that strategy a leader may submit nothing for hours.
-  ((hasFailed || ${#failed} > 0)) || { ((unsentAge > submitWait)) && [ "${setting[da.batching_strategy]:-}" != size ]; } || return 1
-  try_submission || { isAble=0 && : > "$volatile/unable"; }
-  if ((hasFailed || !isAble)) && [ "$role" = leader ]; then note refused "$submittedBoth $access"; fi
-  ((hasFailed || !isAble)) || [ "$access" = "$failed" ]
+  [[ $da != ok || -n $failed ]] || { ((unsentAge > submitWait)) && [ "${setting[da.batching_strategy]:-}" != size ]; } || return 0
+  try_submission || { da=cannot-submit && : > "$volatile/unable"; }
+  if [[ $da != ok && $role == leader ]]; then note refused "$submittedBoth $access"; fi
+  [[ $da != ok || $access != "$failed" ]] || da=has-failed
 }
 
 probe_da() {
+  local da=bad
   read_node_environment
-  if ! daWait=10 ask_da_head; then note da bad; elif cannot_submit; then note da cannot-submit; else note da ok; fi
+  ! daWait=10 ask_da_head || judge_submissions
+  note da "$da"
 }
 
 # While another member submits, nothing else shows that this one could not. A balance is only read; a member that has failed is tried.

@@ -14,6 +14,13 @@ begin_finality() {
   end_da_pause
 }
 
+# count_submitted HEIGHT: headers and data are submitted up to that block. One quick submission does not make a slow DA fast.
+count_submitted() {
+  (($1 != submittedBoth)) || return 0
+  sendTime=$((unsentAge > sendTime * 3 / 4 ? unsentAge : sendTime * 3 / 4))
+  submittedBoth=$1 bothAt=$now sentAt=$now wasElectedUnsent=0
+}
+
 # The clock of a block runs from the moment at which both its header and its data count as submitted.
 observe_counters() {
   local before=$included headersBefore=$submittedHeaders due
@@ -25,7 +32,7 @@ observe_counters() {
   ((submittedHeaders == headersBefore)) || headersAt=$now
   # The count of data passes empty blocks by itself.
   isDaLevel=$(((number == submittedHeaders || number >= stored - 1) && (isDaIdle || 2 * (now - headersAt) < daBlock)))
-  ((due == submittedBoth)) || submittedBoth=$due bothAt=$now sentAt=$now
+  count_submitted "$due"
   ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0 hasIncluded=$((countedAt > 0))
   countedAt=$now
   ((heals == 0 || included <= healedAt)) || { heals=0 && rm -f "$volatile/heals"; }
@@ -63,7 +70,7 @@ observe_finality() {
   hasReadAll=0
   if [ "$role" = follower ]; then
     if has_read_all; then hasReadAll=1 readAllAt=$now; fi
-    wasElectedUnread=$((now - readAllAt > 10))
+    wasElectedUnread=$((now - readAllAt > 10)) wasElectedUnsent=$((unsentAge > submitWait))
   fi
   ((isNewSecond)) || return 0
   if [ "$role" = follower ]; then

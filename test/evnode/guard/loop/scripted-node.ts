@@ -99,6 +99,8 @@ export class ScriptedNode {
   role: 'leader' | 'follower' | 'closed' | 'garbled' = 'closed'
   stored = 0
   storeAnswers = true
+  /** The last block that is submitted to DA, and included; null before the first one. */
+  submitted: number | null = null
   /** Its last block was made after the guard's start. */
   hasNewBlock = false
   /** The time of its next blocks, in seconds since the epoch. */
@@ -237,6 +239,11 @@ export class ScriptedNode {
     if (path.endsWith('/GetBlock')) return [200, recorded('block-2')]
     if (path.endsWith('/GetNamespace'))
       return [200, JSON.stringify({ headerNamespace: this.namespace, dataNamespace: this.namespace })]
+    if (this.submitted !== null && /"key":"(d|last-submitted-.*)"/.test(body)) {
+      const value = Buffer.alloc(8)
+      value.writeBigUInt64LE(BigInt(this.submitted))
+      return [200, JSON.stringify({ value: value.toString('base64') })]
+    }
     if (!path.endsWith('/GetState')) return [404, '{"code":"not_found","message":"datastore: key not found"}']
     if (!this.storeAnswers) return [500, '{"code":"internal","message":"failed to get state"}']
     const lastBlockTime = `${this.hasNewBlock ? 2999 : 2001}-01-01T00:00:00.5Z`
@@ -248,7 +255,9 @@ export class ScriptedNode {
 
   /** DA's head is fresh, and each of its heights has the same blobs. */
   #daAnswer(body: string): object {
-    if (!body.includes('"blob.')) return { result: { header: { height: `${this.daHead}`, time: new Date() } } }
+    if (!body.includes('"blob.'))
+      return { result: { header: { height: `${this.daHead}`, time: new Date() } } }
+    if (body.includes('blob.Submit')) return refusal('no blobs provided')
     return body.includes('blob.GetAll') && this.onDa?.length
       ? { result: this.onDa }
       : refusal('blob: not found')
