@@ -42,8 +42,12 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
 
 /** Returns whether anything was missing. */
 async function installForwarders(context: NodesContext, scene: RouteScene, node: Host): Promise<boolean> {
-  const { drifts } = await forwarderDrift(context, scene, node, await routeOn(context, node))
+  const { drifts, shutOut } = await forwarderDrift(context, scene, node, await routeOn(context, node))
   for (const { install } of drifts) await runOk(context, node, install)
+  if (drifts.length > 0 && shutOut.length > 0)
+    context.tell(
+      `${node.spec.name} now shuts out the proxy on ${shutOut.join(', ')}, which the runbook does not use`,
+    )
   return drifts.length > 0
 }
 

@@ -67,13 +67,18 @@ async function nodeFindings(context: NodesContext, scene: RouteScene, node: Host
   const installed = await tried([], node, () => routeOn(context, node))
   const findings = installed === null ? [] : openFindings(context, node, installed)
   const isOpen = findings.length > 0
-  const { drifts, unadmitted = [] } =
-    (installed &&
-      (await tried(isOpen ? findings : [], node, () => forwarderDrift(context, scene, node, installed)))) ??
-    {}
+  const {
+    drifts,
+    unadmitted = [],
+    shutOut = [],
+  } = (installed &&
+    (await tried(isOpen ? findings : [], node, () => forwarderDrift(context, scene, node, installed)))) ??
+  {}
   const forwarder = drifts?.length === 0 ? targetOf(scene, node.spec).socket : undefined
   const ofClient = await tried([], node, () => clientFindings(context, node, forwarder))
-  findings.push(...(drifts ?? []).map((one) => driftFinding(one, isDue)), ...(ofClient ?? []))
+  const cuts = shutOut.length === 0 ? '' : `; the fix shuts out the proxy on ${shutOut.join(', ')}`
+  for (const one of drifts ?? []) findings.push(driftFinding({ ...one, what: one.what + cuts }, isDue))
+  findings.push(...(ofClient ?? []))
   return { findings, isOpen, unadmitted }
 }
 

@@ -58,13 +58,20 @@ async function wantedOn(context: NodesContext, scene: RouteScene, node: Host): P
   return [...forwarderUnits(scene, node.spec), ...ofClient]
 }
 
-/** `unadmitted` are the proxies that the present rules keep out. */
+interface ForwarderDrift {
+  readonly drifts: readonly Drift[]
+  /** The proxies that the present rules keep out. */
+  readonly unadmitted: readonly string[]
+  /** The proxies that the present rules admit, and the new ones do not. */
+  readonly shutOut: readonly string[]
+}
+
 export async function forwarderDrift(
   context: NodesContext,
   scene: RouteScene,
   node: Host,
   installed: InstalledRoute,
-): Promise<{ readonly drifts: readonly Drift[]; readonly unadmitted: readonly string[] }> {
+): Promise<ForwarderDrift> {
   const { chain } = context.runbook
   const wanted = await wantedOn(context, scene, node)
   // A stopped node or client hides that a forwarder is needed. So one that is not wanted now stays, and gets its rule.
@@ -99,6 +106,7 @@ export async function forwarderDrift(
   const hasRules = installed.forwarders.some(({ rule }) => rule === 'loaded')
   return {
     drifts: [...(await Promise.all(found)).flat(), ...leftOver],
+    shutOut: [...installed.admitted.keys()].filter((name) => !admitted.proxies.has(name)),
     unadmitted: [...admitted.proxies].flatMap(([name, address]) =>
       hasRules && installed.admitted.get(name) !== address ? name : [],
     ),
