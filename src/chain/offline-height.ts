@@ -1,4 +1,4 @@
-import { type Command, changes, reads } from '../base/command.ts'
+import { type Command, changes, reads, sh } from '../base/command.ts'
 import { WhyNot } from '../base/why-not.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../evnode/store/store.ts'
 import { asServiceUser, type KnowsUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
@@ -6,9 +6,19 @@ import type { NodeSpec } from '../runbook/node-spec.ts'
 import { runCommand, stuck } from '../step-kit/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../step-kit/step.ts'
 
+/**
+ * Runs `argv`, in which `binary` opens the store of `home`, with the database settings that `unit` has at that moment.
+ * With `outgrown` it runs only if a killed node has left a larger memtable than those settings can open.
+ */
+export const withStoreSettings = (
+  { unit, binary, home }: Pick<NodeSpec, 'unit' | 'binary' | 'home'>,
+  argv: readonly string[],
+  when: 'always' | 'outgrown' = 'always',
+): Command['argv'] => sh('open-store.sh', { unit, binary, home, when }, ...argv)
+
 /** Asks a stopped store for its height, as its service user. */
-export const heightQuestion = (context: KnowsUser, spec: NodeSpec): Command['argv'] =>
-  asServiceUser(serviceUser(context, spec), offlineHeightArgv({ binary: spec.binary, home: spec.home }))
+export const heightQuestion = (context: KnowsUser, spec: NodeSpec, when?: 'outgrown'): Command['argv'] =>
+  withStoreSettings(spec, asServiceUser(serviceUser(context, spec), offlineHeightArgv(spec)), when)
 
 /**
  * The height of a stopped store, from the node's own program (node.md: Offline height). It needs the store's lock.

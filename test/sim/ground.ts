@@ -82,6 +82,8 @@ export class HostGround implements Ground {
   native(shell: Shell, name: string, args: readonly string[], io: Io): number | null {
     // Every host has one disk, which forgets nothing that was written.
     if (name === 'sync_store') return 0
+    // No simulated store has a memtable, or takes a setting.
+    if (name === 'read_store_settings') return 0
     // No simulated user makes a link, so every path is what it names.
     const variable = namedBy.get(name)
     if (variable !== undefined) {

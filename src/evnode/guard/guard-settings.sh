@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The member's settings: evnode.yaml, and over it the flags of the process $pid.
-. no-links.sh
+. print-config.sh
 . config-values.sh
 
 declare -A setting
@@ -10,9 +10,6 @@ read_main_pid() {
   { read -r pid && read -r invocation; } < <(systemctl show "$unit" --property=MainPID,InvocationID | sort -r | cut -d = -f 2)
   : "${pid:=0}"
 }
-
-# A link of the node's user must not give root another user's file, such as the DA token of another chain.
-print_config() { ([ -f "$home/config/evnode.yaml" ] && open_file "$home/config/evnode.yaml" && head -c 1000000 <&7) 2>/dev/null; }
 
 # Prints `SECTION.KEY VALUE`; a later line wins.
 list_settings() {

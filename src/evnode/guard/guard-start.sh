@@ -2,6 +2,7 @@
 # What the guard does before a start.
 . guard-notes.sh
 . guard-raft-log.sh
+. store-settings.sh
 
 # After so many failed starts a member waits between starts, and lets the others stand for election first.
 failuresMax=5
@@ -13,7 +14,10 @@ node_rollback() {
   said='the user of its unit is unknown'
   owner=$(systemctl show "$unit" --property=User --value) && owner=$(id -nu -- "${owner:-root}") || return
   for _ in 1 2 3; do
-    said=$(timeout 120 runuser -u "$owner" -- "$binary" rollback --home "$home" "$@" 2>&1 < /dev/null) && return 0
+    said=$(
+      read_store_settings
+      with_variables timeout 120 runuser -u "$owner" -- "$binary" rollback --home "$home" "$@" 2>&1 < /dev/null
+    ) && return 0
     [[ $said == *'while opening memtables'* ]] || return 1
   done
   return 1
@@ -24,6 +28,14 @@ read_store_height() {
   node_rollback --height 18446744073709551615
   [[ $said =~ current\ height\ ([0-9]{1,18})\ is\ already ]] && height=${BASH_REMATCH[1]}
 }
+
+# After a kill the node cannot open its store with a smaller memtable than it had. One opening with room writes that one out.
+fit_memtable() (
+  read_memtable
+  ((memtable > 0)) || return 0
+  read_store_settings
+  [ -z "$isOutgrown" ] || read_store_height
+)
 
 # Sets $led to the term in which the last process has led, or to ''.
 read_led() {
@@ -147,5 +159,6 @@ before() {
   read_highest
   note highest "$highest"
   write_durably "$kept/highest" "$highest"
+  fit_memtable
   check_data
 }

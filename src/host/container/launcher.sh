@@ -144,7 +144,7 @@ other() {
 # has died with that container.
 within() {
   said=$(mktemp -d) code=0
-  docker exec "$member" "$program" "$@" > "$said/out" 2> "$said/err" || code=$?
+  docker exec "$@" > "$said/out" 2> "$said/err" || code=$?
   if [ "$code" -gt 124 ] || grep -q '^Error response from daemon\|^Error: No such' "$said/err"; then
     rm -r "$said"
     return 0
@@ -153,6 +153,19 @@ within() {
   cat "$said/err" >&2
   rm -r "$said"
   exit "$code"
+}
+
+# withSettings FUNCTION WORD...: gives the container the database settings that a question has as variables (store-settings.sh).
+# This shell may have dropped their names, if the program has a dash in its own.
+withSettings() {
+  runs=$1
+  shift
+  while IFS= read -r setting; do
+    case $setting in "${program##*/}"_DB_*) set -- "--env=$setting" "$@" ;; esac
+  done <<SETTINGS
+$(tr '\0' '\n' < "/proc/$$/environ")
+SETTINGS
+  "$runs" "$@"
 }
 
 # A node on the host's network under the name $1. A killed launcher leaves its container, so that one ends first.
@@ -414,8 +427,8 @@ for word in "$@"; do
 done
 
 if [ -z "$isStart" ]; then
-  case $asked/ in / | "$home"/*) [ "$isUp" != true ] || within "$@" ;; esac
-  other --network none --entrypoint "$program" "$image" "$@"
+  case $asked/ in / | "$home"/*) [ "$isUp" != true ] || withSettings within "$member" "$program" "$@" ;; esac
+  withSettings other --network none --entrypoint "$program" "$image" "$@"
   exit
 fi
 [ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ] || alone "$@"

@@ -8,7 +8,7 @@ import { WhyNot } from '../../base/why-not.ts'
 import { counterOf } from '../../chain/da/progress.ts'
 import { startHeightFor } from '../../chain/da/start-height.ts'
 import { heightOf } from '../../chain/head.ts'
-import { offlineHeight } from '../../chain/offline-height.ts'
+import { offlineHeight, withStoreSettings } from '../../chain/offline-height.ts'
 import { removeFullNode, stopFullNode } from '../../evm/warm-up/end.ts'
 import { installFullNodes, listenAddress } from '../../evm/warm-up/install.ts'
 import { away, fullNodeOf, warmUpPermit, warmUpUnit } from '../../evm/warm-up/place.ts'
@@ -96,7 +96,7 @@ export async function recompute(
     } else {
       const back = changes(
         `take the copy back to block ${from}`,
-        asServiceUser(user, rollbackArgv(copy.spec, from)),
+        withStoreSettings(copy.spec, asServiceUser(user, rollbackArgv(copy.spec, from))),
         { timeoutMs: longMs },
       )
       // A store that has pruned these blocks refuses.

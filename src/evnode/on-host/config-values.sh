@@ -1,10 +1,13 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2120 # Most callers give no argument.
 # Reads an evnode.yaml on a host, by the rules of document.ts (node.md: Spelling).
 
 # Prints `KEY VALUE` for each setting of the file on standard input. KEY is dotted and in lower case, and a number stays
 # as it is written. The node's user writes that file, so the work has a limit.
+# With the argument `marked`, \001 comes before each word that gets a type, and \002 marks a value that has a tag of a type.
+# \003 stands for the line end that a block keeps.
 config_values() {
-  awk '
+  awk -v marks="${1:+1}" '
     function take(size,  taken) { taken = substr(line, 1, size); line = substr(line, size + 1); return taken }
     function add(text) { if (at[top] in value) text = substr(value[at[top]], 1, 65536) " " text; value[at[top]] = text }
     function word(  text, end) {
@@ -20,6 +23,7 @@ config_values() {
       sub(/[ \t]+$/, "", text)
       return text
     }
+    function tag_is_text() { return (at[top] in tag) && tag[at[top]] == "!!str" }
     # The keys of a section: its own, then those of its aliases, then the merged ones.
     function gather(section, list, depth,  i, key) {
       if (depth > 20 || ++work > 20000) return
@@ -63,8 +67,8 @@ config_values() {
           if (other in value) add(substr(value[other], 1, 4096))
           else alias[at[top], ++aliases[at[top]]] = other
         }
-        else if (match(line, /^(![^ \t]*|- )/)) take(RLENGTH)
-        else if (line ~ /^[>|]/) { isFolded = 1; next }
+        else if (match(line, /^(![^ \t]*|- )/)) { text = take(RLENGTH); if (text != "- ") tag[at[top]] = text }
+        else if (line ~ /^[>|]/) { isFolded = 1; if (marks && line !~ /^[>|][0-9]?-/) add("\003"); next }
         else {
           text = word()
           if (sub(/^[ \t]*:/, "", line)) {
@@ -73,7 +77,11 @@ config_values() {
             if (text == "<<") merge[at[top]] = count
             at[++top] = count
             column[top] = indent
-          } else if (isQuoted || text !~ /^(~|null|Null|NULL)$/) add(text)
+          } else if (isQuoted || tag_is_text() || text !~ /^(~|null|Null|NULL)$/) {
+            if (marks && (at[top] in tag)) text = (tag[at[top]] == "!!str" ? "" : "\002") text
+            else if (marks && !isQuoted) text = "\001" text
+            add(text)
+          }
         }
       }
     }
