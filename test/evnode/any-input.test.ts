@@ -593,6 +593,7 @@ const makers = new Set([
   'dataHashOf',
   'encodeQueued',
   'databasesOf',
+  'databaseVariables',
   'execQuote',
   'ballastDir',
   'holdDropIn',

@@ -9,6 +9,7 @@ import {
 } from '../../chain/da/polling.ts'
 import type { RaftConfig } from '../../evnode/config/config.ts'
 import { isPolled, pollingLogsKey, pollUser } from '../../evnode/config/da-polling.ts'
+import { losingThreshold, safeThreshold } from '../../evnode/config/database.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
 import {
   distantNodes,
@@ -51,6 +52,9 @@ export const settingsRules: readonly Rule[] = [
       ...onceForAll(members, (one) => unprovedBuild(one, members)),
     ]
   }),
+  ofCluster("the members' database settings", 'canBlock', (snapshot) =>
+    onceForAll(membersWithRaft(snapshot), losesBlocks),
+  ),
   ofCluster('whether the members poll DA', 'onlyWarns', (snapshot) =>
     onceForAll(membersWithRaft(snapshot), (one) => {
       const node = snapshot.nodes.find(({ spec }) => spec.name === one.spec.name)
@@ -64,6 +68,19 @@ export const settingsRules: readonly Rule[] = [
     ),
   ),
 ]
+
+function losesBlocks({ spec, config }: MemberSettings): Finding[] {
+  const losing = losingThreshold(config)
+  if (losing === null) return []
+  return [
+    blocks('node-setting', spec.name, {
+      what: losing.problem,
+      why: losing.why,
+      cure: `evha restart RUNBOOK --config ${safeThreshold}; if a variable of the unit sets it, remove that variable first`,
+      evidence: `evnode.yaml, and the flags and variables of ${spec.unit} above it`,
+    }),
+  ]
+}
 
 /** One finding when all members have the same. */
 function onceForAll(

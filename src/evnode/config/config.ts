@@ -2,6 +2,7 @@ import { splitHostPort } from '../../base/host-port.ts'
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
 import { type AgreedValues, agreedValues } from './agreement.ts'
+import { type DatabaseSettings, databaseSettings } from './database.ts'
 import { durationMs } from './go-duration.ts'
 import { type KmsSigner, kmsSigner } from './kms.ts'
 import { configValues, givenText } from './text.ts'
@@ -48,6 +49,8 @@ export interface TxSigner {
 /** The settings of a node that evha needs. Absent keys have the node's defaults, or '' without one. */
 export interface NodeConfig {
   readonly dbPath: string
+  /** Absent while all have their defaults. */
+  readonly database?: DatabaseSettings
   readonly rpc: { readonly host: string; readonly port: number }
   /** `rpc.address` as written: `rpc` has loopback for a wildcard. */
   readonly rpcListen: string
@@ -116,8 +119,10 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
   const instrument = (name: string, absent: string) =>
     flag(`instrumentation.${name}`) ? text(`instrumentation.${name}_listen_addr`, absent) : ''
   const daBlockTimeMs = ms('da.block_time', 0) || 6_000
+  const database = databaseSettings(text)
   return {
     dbPath: text('db_path', 'data'),
+    ...(Object.keys(database).length === 0 ? {} : { database }),
     rpc: reachedAt(rpcListen),
     rpcListen,
     prometheusListen: instrument('prometheus', ':26660'),

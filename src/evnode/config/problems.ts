@@ -1,4 +1,5 @@
 import type { NodeConfig } from './config.ts'
+import { losingThreshold, safeThreshold } from './database.ts'
 
 /** Something about a sequencer that a cluster cannot use, or that the operator must know. */
 export interface Problem {
@@ -133,9 +134,16 @@ const warnings: readonly Rule[] = [
   ],
 ]
 
+/** The settings of a single sequencer under which evha must not end it. */
+export function databaseProblems(config: NodeConfig): readonly ConfigProblem[] {
+  const losing = losingThreshold(config)
+  const cure = `set ${safeThreshold.replace('=', ': ')} ${then}; first remove a flag or a variable that overrides it`
+  return losing === null ? [] : [{ blocks: true, ...losing, cure }]
+}
+
 /** The problems of a sequencer's configuration for a cluster, blockers first (node.md: Configuration and flags). */
 export function configProblems(config: NodeConfig): readonly ConfigProblem[] {
   const found = (rules: readonly Rule[], blocks: boolean) =>
     rules.filter(([holds]) => holds(config)).map(([, problem]) => ({ blocks, ...problem }))
-  return [...found(blockers, true), ...found(warnings, false)]
+  return [...found(blockers, true), ...databaseProblems(config), ...found(warnings, false)]
 }

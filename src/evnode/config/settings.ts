@@ -39,8 +39,8 @@ export interface Setting {
 const table: Readonly<Record<string, Setting>> = {
   clear_cache: { type: 'switch', is: 'plain' },
   db_path: { type: 'text', is: 'path', isInHome: true },
-  db_compactors: { type: 'signed', is: 'plain', members: 'mayDiffer' },
-  db_value_threshold: { type: 'signed', is: 'plain', members: 'mayDiffer' },
+  db_compactors: { type: 'signed', is: 'plain', members: 'mayDiffer', absent: '4' },
+  db_value_threshold: { type: 'signed', is: 'plain', members: 'mayDiffer', absent: '1048576' },
   db_badger_options: { type: 'text', is: 'plain', members: 'mayDiffer' },
 
   'raft.enable': { type: 'switch', is: 'evha' },

@@ -17,6 +17,7 @@ import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey, isPolled, polledAddress } from '../../evnode/config/da-polling.ts'
+import { losingThreshold, safeThreshold, thresholdKey } from '../../evnode/config/database.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { changedTogether } from '../../evnode/config/may-differ.ts'
 import { replaceFlag } from '../../evnode/unit/edit-flags.ts'
@@ -240,6 +241,7 @@ async function installConfig(
   )
   const { text, diff } = mergeConfig(files.configText, config)
   refuseTiming(host, readConfig(text, flagOverrides(nodeCommand(files.unit))).raft)
+  refuseLosing(host, config)
   if (diff.length > 0) {
     const secret = new Secret(text)
     await installInOrder(context, host, [
@@ -260,7 +262,7 @@ async function installConfig(
 }
 
 /**
- * Pace, pruning and the DA address are often flags, which would override evnode.yaml. Installs the unit without them, and
+ * Pace, pruning, the database's threshold and the DA address are often flags, which would override evnode.yaml. Installs the unit without them, and
  * returns their keys.
  */
 async function moveFlags(
@@ -271,9 +273,9 @@ async function moveFlags(
 ): Promise<string[]> {
   const { unitText, unitState } = files
   const without = (text: string, key: string) => replaceFlag(text, `(?:evnode|rollkit).${key}`, '')
-  const keys = Object.keys(config).filter(
-    (key) => (changedTogether.includes(key) || key.startsWith('pruning.')) && without(unitText, key) !== null,
-  )
+  const isMoved = (key: string) =>
+    [...changedTogether, thresholdKey].includes(key) || key.startsWith('pruning.')
+  const keys = Object.keys(config).filter((key) => isMoved(key) && without(unitText, key) !== null)
   const address = config[daAddressKey]
   const forDa = (typeof address === 'string' ? unitTaking(host, files, address) : null) ?? unitText
   const moved = forDa === unitText ? keys : [...keys, daAddressKey]
@@ -283,6 +285,16 @@ async function moveFlags(
   await runOk(context, host, forgetOld([unit]))
   await installInOrder(context, host, [{ path: unit.next, text, mode: 0o600, owner: '' }])
   return moved
+}
+
+/** Only the asked settings count, so that a member which has such a value already can still be restarted. */
+function refuseLosing({ spec }: Host, config: ConfigChanges): void {
+  const losing = losingThreshold(readConfig(mergeConfig('', config).text))
+  if (losing !== null)
+    throw pointless(
+      `${spec.name}: after the change ${losing.problem}; ${losing.why}`,
+      again(`--config ${safeThreshold}`),
+    )
 }
 
 /** Refuses timeouts that the Raft library would refuse at the start (node.md: Raft timeouts). */
