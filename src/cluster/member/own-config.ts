@@ -2,7 +2,7 @@ import { changes, script } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { keeperFile } from '../../chain/da/start-height.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { effectiveConfig, forSingleSequencer } from '../../evnode/config/effective.ts'
 import { asSingle } from '../../evnode/config/raft-changes.ts'
 import { withoutRaftWord } from '../../evnode/unit/full-node.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
@@ -73,7 +73,11 @@ export async function leaveRaft(
   const isInContainer = holdsContainer(files.unit)
   if (isInContainer) await updateLauncher(context, member)
   const unit = isInContainer ? text.replace(/^ExecStart=.+$/m, `$& ${withoutRaftWord}`) : text
-  const { text: config } = mergeConfig(files.configText, { ...moved, ...asSingle({ p2pPeers: peers }) })
+  const { text: config } = mergeConfig(files.configText, {
+    ...moved,
+    ...forSingleSequencer(member.spec, files),
+    ...asSingle({ p2pPeers: peers }),
+  })
   await replaceFiles(context, member, files, { config, unit, keptAt })
 }
 

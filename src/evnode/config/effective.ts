@@ -1,11 +1,13 @@
 import { resolve } from 'node:path'
+import { evmDatabase } from '../execution.ts'
 import { fileNames } from '../home.ts'
 import { settingVariables } from '../unit/environment.ts'
 import { type Unit, unitValue } from '../unit/file.ts'
 import { flagOverrides, nodeCommand } from '../unit/node-command.ts'
 import { variable } from '../unit/surroundings.ts'
 import { type FlagValues, type NodeConfig, readConfig } from './config.ts'
-import { configValues, givenText } from './text.ts'
+import { syncedWrites } from './database.ts'
+import { type ConfigChanges, configValues, givenText } from './text.ts'
 import { afterProgram } from './variables.ts'
 
 /** A node with the unit that starts it. */
@@ -29,6 +31,10 @@ export const unitOverrides = (unit: Unit): FlagValues => ({
   ...Object.fromEntries(settingVariables(unit).map(({ key, value }) => [key, value])),
   ...flagOverrides(nodeCommand(unit)),
 })
+
+/** What evha adds to an evnode.yaml that it writes for a single sequencer. The test application's second database would ignore it. */
+export const forSingleSequencer = (place: { readonly db: string }, node: StartedNode): ConfigChanges =>
+  place.db === evmDatabase ? syncedWrites(effectiveConfig(node), unitOverrides(node.unit)) : {}
 
 /**
  * The file of the node's key: `signer_path` names its directory or the file, relative to the working directory of the

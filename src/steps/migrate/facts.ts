@@ -223,6 +223,8 @@ export interface OnlyEmpty {
 export interface SingleFiles {
   /** The keys of evnode.yaml whose new values the single sequencer gets. */
   readonly carried: readonly string[]
+  /** evha has added `syncwrites`, whose key is among those. */
+  readonly syncsWrites?: true
   /** The edited files that a rollback replaces. */
   readonly edited: readonly string[]
   /** The sha256 of each version that is no edit, by path. */
