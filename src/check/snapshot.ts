@@ -173,6 +173,8 @@ export interface MemberSettings {
   readonly config: NodeConfig
   /** The DA namespaces that its process reports, in hex; absent when it does not answer. */
   readonly namespaces?: { readonly header: string; readonly data: string }
+  /** The namespaces that its fence demands; '' without a record. */
+  readonly recorded?: string
   readonly user: string
   readonly binary: Binary
   readonly resources: HostResources

@@ -2,7 +2,7 @@ import { blocks, everyNode, type Finding, notes, warns } from '../step-kit/findi
 import { limitsAfter } from './kept-limits.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
-import { membersAgree } from './rules/agreement.ts'
+import { fencedOut, membersAgree, namespacesRecorded } from './rules/agreement.ts'
 import { sameChain, sameOnDa } from './rules/chains.ts'
 import { clockRules } from './rules/clock.ts'
 import { daRules } from './rules/da.ts'
@@ -47,6 +47,7 @@ const rules: readonly Rule[] = [
   ...daRules,
   ...settingsRules,
   membersAgree,
+  namespacesRecorded,
   ...upkeepRules,
   ...guardRules,
   ...clockRules,
@@ -59,7 +60,7 @@ const rules: readonly Rule[] = [
 export function judge(whole: Snapshot): Verdict {
   const strangers = strangerFindings(whole, rosterOf(whole))
   const nodes = whole.nodes.filter(({ spec }) => !strangers.some(({ host }) => host === spec.name))
-  return verdictOf({ ...whole, nodes }, rules, strangers)
+  return verdictOf({ ...whole, nodes }, rules, strangers, fencedOut(whole))
 }
 
 /** The same by the rules that need only the chain's part of the snapshot. */
@@ -76,6 +77,8 @@ function verdictOf<S extends ChainSnapshot>(
   snapshot: S,
   all: readonly Rule<S>[],
   more: readonly Finding[],
+  /** Members whose fence refuses their start. Their findings say why, and no repair would help. */
+  fenced: readonly string[] = [],
 ): Verdict {
   const roster = rosterOf(snapshot)
   const judged: Finding[] = []
@@ -99,7 +102,7 @@ function verdictOf<S extends ChainSnapshot>(
         else if (!same.rules.includes(rule)) same.rules.push(rule)
       }
     }
-  const found = behindOversized(withCauses(behindDisagreement([...judged, ...more]), roster))
+  const found = behindOversized(withCauses(behindDisagreement([...judged, ...more]), roster, fenced))
   const isBlocked = found.some(({ level }) => level === 'blocks')
   const hasTask = found.some(({ level, id }) => level === 'blocks' && id !== 'member-waits')
   const findings = [...found, ...unchecked.map((one) => notChecked(one, hasTask))]
@@ -153,12 +156,16 @@ export const hostCauses: readonly Finding['id'][] = [
   'guard-leaked',
 ]
 
-function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): Finding[] {
+function withCauses(
+  findings: readonly Finding[],
+  { voting, quorum }: Roster,
+  fenced: readonly string[],
+): Finding[] {
   const has = (host: string, ids: readonly Finding['id'][]) =>
     findings.some((one) => one.host === host && ids.includes(one.id))
   return findings.flatMap((one) => {
     if (!absences.includes(one.id)) return [one]
-    if (has(one.host, hostCauses)) return []
+    if (has(one.host, hostCauses) || fenced.includes(one.host)) return []
     if (voting.length >= quorum || !has(one.host, ['raft-off'])) return [one]
     const cure = `do not start it, because Raft is switched off in its files. Bring the other nodes back, then: evha repair RUNBOOK ${one.host}; if they are lost: evha recover RUNBOOK`
     return [{ ...one, id: 'member-waits' as const, cure }]

@@ -1,8 +1,18 @@
-import { departures } from '../evnode/config/agreement.ts'
+import { type ComparedMember, departures } from '../evnode/config/agreement.ts'
 import { changedTogether } from '../evnode/config/may-differ.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import { orNull, stuck } from '../step-kit/run-command.ts'
 import type { CommonContext, Host } from '../step-kit/step.ts'
+
+/** Empty when its files cannot be read. */
+export async function comparedMember(context: CommonContext, host: Host): Promise<ComparedMember[]> {
+  const [config, answer] = await Promise.all([
+    orNull(context, () => configOn(context, host)),
+    context.rpc(host).namespace(),
+  ])
+  const running = answer.kind === 'ok' ? answer.value : undefined
+  return config === null ? [] : [{ name: host.spec.name, agreed: config.agreed, running }]
+}
 
 /**
  * Throws while a follower would not continue the chain on DA. Raft chooses the next leader, so a planned hand-over needs
@@ -14,17 +24,7 @@ export async function refuseDeparting(
   leader: string,
 ): Promise<void> {
   if (context.dryRun) return
-  const read = await Promise.all(
-    members.map(async (host) => {
-      const [config, answer] = await Promise.all([
-        orNull(context, () => configOn(context, host)),
-        context.rpc(host).namespace(),
-      ])
-      const running = answer.kind === 'ok' ? answer.value : undefined
-      return config === null ? [] : [{ name: host.spec.name, agreed: config.agreed, running }]
-    }),
-  )
-  const all = read.flat()
+  const all = (await Promise.all(members.map((host) => comparedMember(context, host)))).flat()
   // All files may have been changed on purpose, so files and processes are compared each among themselves.
   const found = [
     ...departures(

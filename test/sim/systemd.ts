@@ -1,7 +1,9 @@
 import { type ActiveState, afterExit, pathsHold } from '../../lab/systemd/unit-rules.ts'
 import { environmentFiles } from '../../src/evnode/unit/environment.ts'
 import { nodeCommand, parseUnit, type Unit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
+import { recordPath } from '../../src/host/fence/member-fence.ts'
 import { guardFiles } from '../../src/host/guard/member-guard.ts'
+import { isFencedOut } from './fence.ts'
 import { parentOf } from './files.ts'
 import { before } from './guard/before.ts'
 import type { SimHost } from './host.ts'
@@ -121,6 +123,8 @@ export class Systemd {
     const { program, guard } = guardFiles(this.#host.spec)
     const runs = (key: string, words: string) =>
       unitList(unit, 'Service', key).some((line) => line.endsWith(words))
+    if (runs('ExecStartPre', recordPath(this.#host.spec)) && isFencedOut(this.#host))
+      return `Job for ${service.name} failed because the control process exited with error code.`
     if (runs('ExecStartPre', `${program} before`)) before(this.#host)
     service.invocation = `${this.#host.bootId.slice(0, 16)}${String(++this.#invocations).padStart(16, '0')}`
     service.active = 'active'

@@ -15,7 +15,7 @@ import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { inspectBinary, readBinary } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { containerFindings } from '../../host/container/container-findings.ts'
-import { memberFenceFiles } from '../../host/fence/member-fence.ts'
+import { memberFenceFiles, recordedOn } from '../../host/fence/member-fence.ts'
 import { guardStatusOn } from '../../host/guard/guard-status.ts'
 import { guardDrift, isGuardStopped } from '../../host/guard/member-guard.ts'
 import { provedOn } from '../../host/guard/proved-builds.ts'
@@ -54,6 +54,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const isContained = holdsContainer(files.unit)
   const [
     namespaces,
+    recorded,
     binary,
     resources,
     upkeep,
@@ -70,6 +71,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     ...exposed
   ] = await Promise.all([
     context.rpc(host).namespace(),
+    recordedOn(context, host),
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
@@ -94,6 +96,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     spec,
     config,
     ...(namespaces.kind === 'ok' ? { namespaces: namespaces.value } : {}),
+    recorded,
     user,
     binary: readBinary(binary),
     resources: readResources(resources),

@@ -1,6 +1,7 @@
 import { changes, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { permitDropIn } from '../../evnode/unit/permit.ts'
+import { writeRecord } from '../../host/fence/member-fence.ts'
 import { type Mode, permitDirs } from '../../host/fence/permits.ts'
 import { backUpOwnFiles } from '../../host/files/before.ts'
 import { makeDirs } from '../../host/files/files.ts'
@@ -18,6 +19,8 @@ export async function installBase(context: StepContext<MemberFacts>, peer: Host)
   const user = serviceUser(context, spec)
   await runOk(context, peer, backUpOwnFiles(spec))
   await installInOrder(context, peer, [dropInFor(spec, 'raft')])
+  // A host that was lost may still have the record of an earlier cluster.
+  await runOk(context, peer, writeRecord(spec, ''))
   if (user !== '') await runOk(context, peer, ensureUser(user, spec.home))
   await runOk(context, peer, makeDirs('0750', user, [spec.home, files.configDir, files.data]))
   await runOk(context, peer, makeDirs('0755', '', [spec.paths.evha, permitDirs(spec).durable]))

@@ -44,11 +44,11 @@ export function permitDropIn({ mode, durableDir, volatileDir }: PermitDropIn): s
 }
 
 /** The drop-in that runs `program` before each start. With `+` the unit's sandbox cannot hide systemd or a file from it. */
-export const memberDropIn = (program: string, unit: string, config: string): string =>
+export const memberDropIn = (program: string, ...args: string[]): string =>
   [
     '# Written by evha. This unit starts only with the configuration of a cluster member.',
     '[Service]',
-    `ExecStartPre=+/bin/sh ${[program, unit, config].map(execQuote).join(' ')}`,
+    `ExecStartPre=+/bin/sh ${[program, ...args].map(execQuote).join(' ')}`,
   ].join('\n')
 
 export const requiresPermit = (unit: string): boolean => withoutPermit(unit) !== unit

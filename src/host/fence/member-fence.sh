@@ -1,31 +1,23 @@
 #!/bin/sh
-# Runs before each start of a member, and fails unless the node would start with Raft. A flag overrides evnode.yaml.
+# Runs before each start of a member. Fails unless the node would start with Raft, and with the DA namespaces in the file $record, if there is one.
 set -eu
-unit=$1 config=$2
+unit=$1 config=$2 record=${3:-}
 . own-path.sh
-. config-values.sh
-command=$(systemctl show "$unit" --property=ExecStart)
+. unit-values.sh
+. namespaces.sh
+given=$(unit_values "$unit")
 [ -e "$config" ] || { echo "evha refuses to start $unit: $config is missing." >&2; exit 1; }
-raft=$(config_values < "$config" | sed -n 's/^raft[.]enable //p')
-raft=$(printf '%s\n' "$command" | RAFT_IN_FILE=$raft awk '
-  {
-    while (match($0, /[$][{]?[A-Za-z_][A-Za-z0-9_]*[}]?/)) {
-      name = substr($0, RSTART, RLENGTH)
-      gsub(/[${}]/, "", name)
-      words = words substr($0, 1, RSTART - 1) ENVIRON[name]
-      $0 = substr($0, RSTART + RLENGTH)
-    }
-    words = words $0 " "
-  }
-  END {
-    value = ENVIRON["RAFT_IN_FILE"]
-    gsub(/["\047]/, "", words)
-    count = split(words, word, /[ \t]+/)
-    for (i = 1; i <= count; i++)
-      if (sub(/^--(evnode|rollkit)[.]raft[.]enable/, "", word[i])) value = word[i] == "" ? "true" : substr(word[i], 2)
-    print value
-  }')
-if is_on "$raft"; then exit 0; fi
-echo "evha refuses to start $unit: Raft is off in its flags or in $config, so it would sign blocks beside its cluster." >&2
-echo "To restore the configuration of a member, type on the workstation: evha repair RUNBOOK NODE" >&2
+settings=$(config_values marked < "$config")$newline$given
+last_value "$settings" raft.enable || :
+if ! is_on "$(printf %s "$value" | tr -d '\001\002')"; then
+  echo "evha refuses to start $unit: Raft is off in its flags or in $config, so it would sign blocks beside its cluster." >&2
+  echo "To restore the configuration of a member, type on the workstation: evha repair RUNBOOK NODE" >&2
+  exit 1
+fi
+[ -s "$record" ] || exit 0
+key=$(printf '%s\n' "$(cat "$record")" -- "$settings" | other_namespace) || exit 0
+[ -n "$key" ] || exit 0
+last_value "$(cat "$record")" "$key" || :
+echo "evha refuses to start $unit: its $key is not the chain's, which is \"$value\". As the leader it would stop finality." >&2
+echo "Set that value in $config, or in the flag that overrides it. The chain's namespaces are recorded in $record." >&2
 exit 1

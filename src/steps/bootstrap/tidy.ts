@@ -1,6 +1,6 @@
 import { markAsMade } from '../../cluster/keys/marks.ts'
+import { fenceMember } from '../../cluster/member/namespaces.ts'
 import { claimLeft, endClaim } from '../../host/fence/claim.ts'
-import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { mergeDropIn } from '../../host/fence/permits.ts'
 import { beforeDir } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
@@ -27,7 +27,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
   apply: async (context) => {
     await orLeftToCheck(context, limitPorts)
     await onEach(context.nodes, async (host) => {
-      await runOk(context, host, installMemberFence(host.spec))
+      await fenceMember(context, host)
       await guardIfPossible(context, host)
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, reloadUnits())

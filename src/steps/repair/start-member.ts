@@ -1,6 +1,6 @@
 import { heightOf } from '../../chain/head.ts'
 import { releaseHolds } from '../../host/fence/hold.ts'
-import { installMemberFence } from '../../host/fence/member-fence.ts'
+import { installMemberFence, recordedOn, writeRecord } from '../../host/fence/member-fence.ts'
 import { allowRaft } from '../../host/fence/permits.ts'
 import { readStamp, writeStamp } from '../../host/files/stamp.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -65,6 +65,8 @@ async function fenceAndStamp(context: RepairContext): Promise<void> {
   const stamp = isOpen ? await runOk(context, good, readStamp(good.spec)) : ''
   if (stamp !== '') await runOk(context, member, writeStamp(member.spec, stamp))
   await runOk(context, member, installMemberFence(member.spec))
+  // The member may have been away while the chain's namespaces were changed.
+  await runOk(context, member, writeRecord(member.spec, await recordedOn(context, good)))
   await guardIfPossible(context, member)
   await orLeftToCheck(context, keepPortsLimited)
 }

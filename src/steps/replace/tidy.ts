@@ -1,7 +1,7 @@
 import { helpersLeft } from '../../cluster/member/helpers.ts'
+import { fenceMember } from '../../cluster/member/namespaces.ts'
 import { removeDeadMan } from '../../host/dead-man/commands.ts'
 import { claimLeft, endClaim } from '../../host/fence/claim.ts'
-import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { mergeDropIn } from '../../host/fence/permits.ts'
 import { beforeDir } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
@@ -37,7 +37,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     })
     await onEach(hostsThat(context, 'comes'), async (host) => {
       const { spec } = host
-      await runOk(context, host, installMemberFence(spec))
+      await fenceMember(context, host)
       await guardIfPossible(context, host)
       await runOk(context, host, mergeDropIn(host))
       await runOk(

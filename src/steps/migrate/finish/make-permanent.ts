@@ -1,6 +1,6 @@
+import { fenceMember } from '../../../cluster/member/namespaces.ts'
 import { removeDeadMan } from '../../../host/dead-man/commands.ts'
 import { readyPath } from '../../../host/fence/decision.ts'
-import { installMemberFence } from '../../../host/fence/member-fence.ts'
 import { mergeDropIn } from '../../../host/fence/permits.ts'
 import { remove } from '../../../host/files/files.ts'
 import { guardIfPossible } from '../../../host/guard/member-guard.ts'
@@ -14,7 +14,7 @@ import type { MigrationContext } from '../facts.ts'
 /** Moves the permit's assertion into the unit itself, and removes what only the migration needed on this host. */
 export async function makePermanent(context: MigrationContext, host: Host): Promise<void> {
   const { spec } = host
-  await runOk(context, host, installMemberFence(spec))
+  await fenceMember(context, host)
   await guardIfPossible(context, host)
   await runOk(context, host, mergeDropIn(host))
   await runOk(context, host, removeDeadMan(spec))
