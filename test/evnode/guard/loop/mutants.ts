@@ -126,6 +126,15 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['observe_trouble', 'observe_shutdown', ':'],
     ['observe_shutdown', " && has_logged 'halting full node' 200", ''],
   ],
+  failsAlike: [
+    ['observe_stall', 'observe_failed_leaders', ':'],
+    ['observe_each_second', 'failedLeaders=0', ':'],
+  ],
+  submissionHangs: [
+    ['has_failed_to_submit', 'is_submission_overdue', 'false'],
+    ['count_submitted', 'sendTime=$((', ': $(('],
+  ],
+  hangsAlike: [['observe_finality', ' wasElectedUnsent=$((unsentAge > submitWait))', '']],
   handOver: [
     ['hand_over', 'keep_filter', ':'],
     ['hand_over', '{successor,allowed}', 'successor'],

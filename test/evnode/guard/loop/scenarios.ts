@@ -68,8 +68,12 @@ async function follows(host: GuardedHost, past?: Past) {
 async function followsLive(host: GuardedHost, block: number) {
   await follows(host, { logged: block - 1 })
   host.node.hasNewBlock = true
+  await makesBlock(host, 1)
+}
+
+async function makesBlock(host: GuardedHost, seconds: number) {
   await host.node.takeBlock()
-  await host.later(1)
+  await host.later(seconds)
 }
 
 async function leads(host: GuardedHost) {
@@ -521,6 +525,54 @@ export const scenarios = {
     await host.later(1)
     expect([host.guardCode, host.read('said')]).toEqual([0, expect.stringContaining('it hangs')])
     expect(await host.signalOfGuard()).toBe('SIGKILL')
+  }),
+
+  failsAlike: scenario(
+    'a leader gets twice the time for a block if the last one failed in one, until the chain has run well',
+    async (host) => {
+      await followsLive(host, 548)
+      await host.node.append('barrier', 'barrier')
+      await host.elect()
+      await host.rounds(1)
+      await makesBlock(host, 1)
+      await host.node.append('barrier', 'barrier')
+      for (const seconds of [3, 1, 30]) await host.later(seconds)
+      expectAllowed(host)
+      for (let k = 0; k < 20; k++) await host.node.takeBlock()
+      for (const seconds of [1, 20]) await makesBlock(host, seconds)
+      await host.node.append('barrier', 'barrier')
+      for (const seconds of [3, 1, 17]) await host.later(seconds)
+      expect(host.read('said')).toContain('has made no block for 21 s')
+    },
+  ),
+
+  submissionHangs: scenario(
+    'a leader whose submission hangs hands over, and waits longer beside a DA that has been slow',
+    async (host) => {
+      host.node.submitted = 547
+      await followsLive(host, 548)
+      await host.elect()
+      await host.rounds(1)
+      for (const seconds of [2, 80]) await makesBlock(host, seconds)
+      host.node.submitted = 548
+      for (const seconds of [2, 100, 10]) await makesBlock(host, seconds)
+      expect(host.read('run/guard/da')).toBe('ok')
+      for (const seconds of [60, 10, 1, 1, 31]) await makesBlock(host, seconds)
+      for (let k = 0; k < 10 && host.has('run/guard/allowed'); k++) await makesBlock(host, 1)
+      expect(host.read('said')).toContain('has submitted no block for')
+      expect(electionsStarted(host).toSorted()).toEqual([0, 1])
+    },
+  ),
+
+  hangsAlike: scenario('the next leader stays if its submission hangs too', async (host) => {
+    host.node.submitted = 547
+    await followsLive(host, 548)
+    for (const seconds of [2, 130]) await makesBlock(host, seconds)
+    await host.elect()
+    await host.rounds(1)
+    for (const seconds of [100, 10, 1, 1, 31, 1]) await makesBlock(host, seconds)
+    expect([host.read('run/guard/da'), host.has('run/guard/remedies')]).toEqual(['has-failed', false])
+    expectAllowed(host)
   }),
 
   handOver: scenario('a leader is held before its successor stands', async (host) => {
