@@ -14,6 +14,7 @@ import { passphrase } from '../hosts/found-chain.ts'
 import { addressOf, type Hosts, homeOf, hostsOf } from '../hosts/hosts.ts'
 import { unlisted } from '../hosts/left-running.ts'
 import { refusesBuildThatPassesFilter, upgradeStages } from '../hosts/upgrades.ts'
+import { closedDuring } from '../hosts/strangers.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { repairing, startWatcher } from '../hosts/watching.ts'
 import { followerOf, headOf, makesBlocks, submitsHead } from '../site/blocks.ts'
@@ -101,6 +102,8 @@ journey('old cluster', { setUps }, (stage, setUp) => {
       await (commit === lastRelease ? watchedBy(await byRelease(commit, hosts), fix) : fix())
       expect(await onAll(hosts, invocation), 'a node has stopped').toEqual(nodes)
       await refusesStranger(hosts, '')
+      await closedDuring(hosts)
+      await onAll(hosts, '! grep -E "^(8331|10090) " /var/lib/evha/guard/admitted')
       let { findings } = await check(hosts)
       expect(findings.some(({ id }) => id === 'da-subscribed')).toBe(!hasPolling)
       const restart = curesIn(findings).find((cure) => cure.includes('--config'))
