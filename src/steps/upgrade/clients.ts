@@ -54,8 +54,8 @@ export async function endClients(context: UpgradeContext, isNew: boolean) {
   )
   const warnings = Object.values(failures).flatMap((failure) => failure?.why ?? [])
   const kept = await onEach(hosts, (host) => runOk(context, host, removeUnused(clientFiles(context, host))))
-  // A client's flags say where its forwarders lead.
-  const { notes = [] } = isNew && hosts.length > 0 ? await installRouteAtEnd(context) : {}
+  // A client's flags say where its forwarders lead, and the node's settings how fast the proxy passes held requests on.
+  const { notes = [] } = isNew ? await installRouteAtEnd(context) : {}
   return {
     notes: [...warnings, ...notes].map((why) => `WARNING: ${why}`),
     leftBehind: Object.entries(kept).flatMap(([name, paths]) =>
