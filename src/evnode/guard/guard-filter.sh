@@ -111,14 +111,13 @@ set_rules() {
   load_rules
 }
 
-# list_rules FAMILY: prints the rules that the kernel has in the member's chains, as comments. Where the jump to one of those chains is
-# missing, or comes after a rule of another program, it also prints the input for iptables-restore that mends this.
-list_rules() {
+# print_missing_jumps FAMILY: prints the input for iptables-restore that makes the jump to each of the member's chains precede the rules
+# of other programs. It prints nothing where that is so.
+print_missing_jumps() {
   "$1$backend-save" 2>/dev/null | awk -v chain="$chain" '
     /^[*]/ { table = $0; split("", hook); split("", jumps); split("", isLate); split("", hasOther) }
     $1 == ":" chain { hook[table == "*raw" ? "OUTPUT" : "INPUT"] = chain }
     $1 == ":" chain "-via" { hook["PREROUTING"] = chain "-via" }
-    $1 == "-A" && $2 ~ "^" chain "(-own|-via)?$" { print "#", table, $0 }
     $1 == "-A" && $2 in hook {
       if ($0 == "-A " $2 " -j " hook[$2]) { jumps[$2]++; isLate[$2] = hasOther[$2] }
       else if (!/ -j evha-/) hasOther[$2] = 1
@@ -135,12 +134,12 @@ list_rules() {
 }
 
 install_filter() {
-  local family listed
+  local family jumps
   hasOwnerMatch=1 hasSecurityTable=1
   set_rules || return 1
   for family in $families; do
-    listed=$(list_rules "$family")
-    [[ $listed != *COMMIT* ]] || "$family$backend-restore" -w 5 --noflush <<< "$listed" || return 1
+    jumps=$(print_missing_jumps "$family")
+    [ -z "$jumps" ] || "$family$backend-restore" -w 5 --noflush <<< "$jumps" || return 1
   done
 }
 

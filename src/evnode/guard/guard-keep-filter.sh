@@ -3,29 +3,42 @@
 # old ones back, and another program may put its own before them.
 
 # In hundredths of a second. With the length of a round this stays below a second.
-lookEvery=50 lookedAt=0 knownRules='' toldOfOwner=0
+lookEvery=50 lookedAt=0 knownRules=unknown toldOfOwner=0
 
+# Sets $listedRules to all rules of the host, without the lines that have dates or counters. It runs often, so it starts only iptables.
 list_all_rules() {
-  local family
-  for family in $families; do list_rules "$family"; done
+  local family lines IFS=$'\n' -
+  set -f
+  listedRules=
+  for family in ${families/ /$IFS}; do
+    # mapfile would read a pipe byte by byte.
+    # shellcheck disable=SC2207
+    lines=($(exec "$family$backend-save" 2>/dev/null))
+    listedRules+=${lines[*]/#[#:]*/}
+  done
 }
 
-# The kernel spells rules in its own way, so they are compared with what it listed after the last load.
+# The kernel spells rules in its own way, so they are compared with what it listed after the last installation.
 have_rules_changed() {
   local at
   read -r at _ < /proc/uptime
   at=$((10#${at/./}))
   ((at - lookedAt >= lookEvery)) || return 1
   lookedAt=$at
-  [[ $knownRules == *COMMIT* || $(list_all_rules) != "$knownRules" ]]
+  list_all_rules
+  [ "$listedRules" != "$knownRules" ]
 }
 
 keep_filter() {
   local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $agreed $clockWindow $claimsLead $isCutOff $holdsUsers $admitted"
-  if [ "$wanted" != "$filter" ]; then set_rules || exit 1
-  # A change between a load and its listing lasts until the next load.
-  elif ((now - filteredAt >= 10)) || have_rules_changed; then install_filter && filteredAt=$now || exit 1
-  else return 0; fi
-  filter=$wanted knownRules=$(list_all_rules)
+  # The next look then checks the jumps to the chains too.
+  if [ "$wanted" != "$filter" ]; then set_rules && knownRules=unknown || exit 1
+  # A change between an installation and its listing lasts until the next one.
+  elif ((now - filteredAt >= 10)) || have_rules_changed; then
+    install_filter && filteredAt=$now || exit 1
+    list_all_rules
+    knownRules=$listedRules
+  fi
+  filter=$wanted
   ((hasOwnerMatch || toldOfOwner++)) || echo "The kernel lacks the module xt_owner, so every user of this host reaches the cluster's Raft ports."
 }

@@ -56,6 +56,6 @@ answerWait=2
 
 install_filter
 echo "first rule: $("$tables" -S INPUT 1 | cut -d - -f 1-3)"
-echo "to mend: $(list_rules "${tables%-*}" | grep -vc '^#')"
+echo "to mend: $(print_missing_jumps "${tables%-*}" | wc -l)"
 remove_filter
 echo "left: $("$tables-save" | grep -c evha)"

@@ -16,7 +16,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['outgoing_rules', '!= *" $raftHost/"*', '== *" $raftHost/"*'],
     ['outgoing_rules', '((abstains)) || return 0', 'return 0'],
     ['outgoing_rules', 'LastLogTerm', 'PrevLogTerm'],
-    ['list_rules', '"OUTPUT"', '"PREROUTING"'],
+    ['print_missing_jumps', '"OUTPUT"', '"PREROUTING"'],
     ['allow', 'note led "$lastTerm"', ':'],
     ['allow', 'write_durably "$kept/led" "$lastTerm"', ':'],
     ['allow', ': > "$volatile/allowed"', ':'],
@@ -149,9 +149,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
   proving: [['observe_term', 'isProving || number > now', '0']],
   lostFilter: [
     ['keep_filter', ' || have_rules_changed', ''],
-    ['have_rules_changed', '$knownRules == *COMMIT* || ', ''],
-    ['list_rules', 'print "#", table, $0', ''],
-    ['list_rules', ' && !isLate[from]', ''],
+    ['print_missing_jumps', ' && !isLate[from]', ''],
     ['keep_filter', 'install_filter', 'set_rules'],
   ],
   otherNamespace: [['survey_peers', 'isUnlike=1', ':']],
@@ -166,7 +164,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
   iptablesFails: [
     ['load_rules', '--noflush || return 1', '--noflush || :'],
     ['keep_filter', 'filteredAt=$now || exit 1', 'filteredAt=$now'],
-    ['keep_filter', 'set_rules || exit 1', 'set_rules'],
+    ['keep_filter', 'knownRules=unknown || exit 1', 'knownRules=unknown'],
     ['before', 'if ! install_filter; then', 'if install_filter && false; then'],
   ],
   guardEnds: [
