@@ -8,7 +8,7 @@ import {
   polledAddress,
   pollingLogsKey,
 } from '../../evnode/config/da-polling.ts'
-import { daTokenKey, routeSettings } from '../../evnode/config/da-route.ts'
+import { daTokenKey, keepingSignerToken, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import type { CommonContext, Host } from '../../step-kit/step.ts'
@@ -36,7 +36,9 @@ export async function changedDa(
   )
   // `ws` in place of `http` is not worth a restart.
   const isSame = address === addressFor(present, isPolled(present))
-  return { ...Object.fromEntries(others), ...(isSame ? {} : { [daAddressKey]: address }) }
+  const changes = { ...Object.fromEntries(others), ...(isSame ? {} : { [daAddressKey]: address }) }
+  // A new token of the same DA node replaces the old one everywhere, because the old one will be revoked.
+  return addressFor(wanted, false) === addressFor(present, false) ? changes : keepingSignerToken(now, changes)
 }
 
 /** The keys of those settings. Throws EvhaError when they cannot be compared, which must not pass for "none". */

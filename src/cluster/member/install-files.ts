@@ -4,7 +4,7 @@ import { inheritedRoute, shouldPoll } from '../../chain/da/polling.ts'
 import { ownDaSettings, ownRoute } from '../../chain/da/route.ts'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
-import { type DaRoute, routeSettings } from '../../evnode/config/da-route.ts'
+import { type DaRoute, keepingSignerToken, routeSettings } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { multiaddress, ownSettings, raftAddress } from '../../evnode/config/raft-changes.ts'
@@ -123,7 +123,7 @@ export async function configFrom(context: Context, good: Host, member: Host, had
   })
   // A DA node that the runbook gives to the good node is not this member's.
   const kept = had === undefined || good.spec.da === undefined ? {} : had
-  const da = { ...routeSettings(kept), ...(await ownDaSettings(context, member)) }
+  const da = keepingSignerToken(files, { ...routeSettings(kept), ...(await ownDaSettings(context, member)) })
   const route = {
     ...(await inheritedRoute(context, member, good, files)),
     ...kept,
