@@ -78,6 +78,8 @@ export interface LogSummary {
   readonly produced: number
   /** The first such block; absent when the log does not reach back to its election. */
   readonly ledFrom?: number
+  /** Its present process has lately logged a failed submission to DA. */
+  readonly hasDaError?: true
   /** Its present process has run for at least this long. */
   readonly upMs: number
   /** The time from each of its recent starts to the next one, the newest last. */

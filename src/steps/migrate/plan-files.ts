@@ -6,6 +6,7 @@ import { dropInFor } from '../../cluster/member/install-base.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
 import { type ConfigChanges, defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
+import { keepingSignerToken } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
@@ -78,7 +79,7 @@ export async function planFiles(
   const files: Record<string, InstalledFile[]> = {}
   const diff: Record<string, readonly string[]> = {}
   const ownDa = await onEach(context.nodes, async (host) => ({
-    ...(await ownDaSettings(context, host)),
+    ...keepingSignerToken(live, await ownDaSettings(context, host)),
     ...(await pollSettings(context, host, live)),
   }))
   for (const { spec } of context.nodes) {
