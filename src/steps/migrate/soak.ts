@@ -1,11 +1,11 @@
 import { heightOf } from '../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../chain/lazy.ts'
 import { sinceThen } from '../../cluster/clients.ts'
+import { fenceMember } from '../../cluster/member/namespaces.ts'
 import { onReachable } from '../../cluster/reach.ts'
-import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
 import { endRestoring } from '../../host/start-files/start-files.ts'
-import { runOk, stuck, until } from '../../step-kit/run-command.ts'
+import { stuck, until } from '../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet } from '../../step-kit/step.ts'
 import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
@@ -54,7 +54,7 @@ export const soak: MigrationStep<'soak'> = {
 /** The finish gate may wait for days, and a playbook may write the old files back meanwhile. */
 async function protectMembers(context: MigrationContext): Promise<void> {
   await onReachable(context, membersOf(context), async (host) => {
-    await runOk(context, host, installMemberFence(host.spec))
+    await fenceMember(context, host)
     await guardIfPossible(context, host)
   })
 }

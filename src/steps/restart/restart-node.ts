@@ -9,6 +9,7 @@ import { orNull, runOk, stuck, whyIn } from '../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step-kit/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
+import { mustPassFences } from './namespaces.ts'
 import { holdNewImages, rebootWithNew, restartWith, stoppingOf } from './new-files.ts'
 import { hasRebooted } from './reboot.ts'
 
@@ -34,6 +35,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   apply: async (context) => {
     const host = nodeAtTurn(context)
     const { binary, image } = askedOf(context)
+    await mustPassFences(context, [host])
     await holdNewImages(context, host)
     // Only a guard can try the build. A member may have none, and a resumed run may find one that is too old for that.
     if ((binary ?? image) !== undefined && (await guardDrift(context, host)) !== null)

@@ -6,6 +6,7 @@ import { refuseChanged } from '../../check/preflight/starts/changes.ts'
 import { beforeLeaderLeaves, beforeNewBuild } from '../../cluster/da-turns.ts'
 import { healthyWithin, type RunningCluster, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
+import { renewRecords } from '../../cluster/member/namespaces.ts'
 import { highestHead, isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
 import { stopAtOneHeight } from '../../cluster/one-height.ts'
 import { proveHold } from '../../cluster/prove-hold.ts'
@@ -41,6 +42,7 @@ import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { restartMemberClient, seeMemberClient } from './clients.ts'
 import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
+import { mustPassFences } from './namespaces.ts'
 import { holdNewImages, putInPlace, stoppingOf } from './new-files.ts'
 import { needsLiveTest } from './test-guard.ts'
 import { refusing } from './verify-rejoin.ts'
@@ -87,6 +89,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   },
   apply: (context) =>
     withoutIntake(context, stoppingOf(context, context.nodes), async () => {
+      await mustPassFences(context, context.nodes)
       await onEach(context.nodes, (host) => holdNewImages(context, host))
       const seen = await probeMembers(context, context.nodes)
       const leader = seen.find(({ isLeader }) => isLeader)?.host
@@ -218,6 +221,7 @@ export const startAll: Step<'startAll', RestartFacts> = {
   plan: () => ['start all members, and wait until each is healthy'],
   precheck: mustOwn,
   apply: async (context) => {
+    if (askedOf(context).halt) await mustPassFences(context, context.nodes)
     await startEach(context, 'next')
     if (context.dryRun) return { nodes: [] }
     const startedMs = context.now()
@@ -293,6 +297,7 @@ export const startOld: Step<'startOld', RestartFacts> = {
     const reached = onlyNodes(context, answers)
     if (!(await isOwner(reached))) return { leftBehind: [] }
     const notBack = await goBack(reached, seen)
+    if (askedOf(context).halt) await renewRecords(reached, reached.nodes, reached.nodes)
     await startEach(reached, notBack === null || context.facts.swapAll === undefined ? 'now' : 'next')
     return {
       leftBehind: [
