@@ -5,6 +5,8 @@ import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { upgradeCommand } from '../../check/preflight/source-findings.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { chainOf, pointless, refuseOtherBinary, settingsOf } from '../../cluster/found.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { databaseProblems } from '../../evnode/config/problems.ts'
 import { binaryOn } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
@@ -32,6 +34,8 @@ export const check: Step<'check', UpgradeFacts> = {
     const files = await readNodeFiles(context, source)
     refuseOtherBinary(source, files)
     refuseOtherOptions(context, holdsContainer(files.unit))
+    const [losing] = databaseProblems(effectiveConfig(files))
+    if (losing !== undefined) throw blocked(`${name}: ${losing.problem}; ${losing.why}`, losing.cure)
     const chain = await chainOf(context, source)
     const head = await headOf(context, source)
     if (head === null) throw blocked(`${name}: its node has no block`, '`evha check RUNBOOK` names the cause')

@@ -2,7 +2,8 @@ import { blocksBetween, longestGapMs } from '../../chain/blocks.ts'
 import { untilSubmitted } from '../../chain/da/progress.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
-import { removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
+import { forgetOld, removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
+import { syncedFiles } from '../../cluster/single/synced-writes.ts'
 import { oldFullNodes } from '../../evnode/version.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
@@ -73,6 +74,7 @@ async function endOnSource(context: UpgradeContext): Promise<Result> {
   const { stage: runs } = seen
   await runOk(context, source, removeSwitch(context))
   await removeTrial(context)
+  for (const file of syncedFiles(source)) await runOk(context, source, forgetOld([file]))
   if (runs === 'untouched') return { runs: context.dryRun ? 'new' : runs }
   const { image } = askedOf(context)
   if (runs === 'new' && image !== undefined) await seeImageRuns(context, source, image)

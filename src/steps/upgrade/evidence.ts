@@ -7,6 +7,7 @@ import { imageRow } from '../../cluster/member/version/choose-images.ts'
 import { downgradeRows } from '../../cluster/member/version/downgrade.ts'
 import { clientChangeInWords, specForecast } from '../../cluster/member/version/install-clients.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
+import { stageSyncedWrites, syncedWritesRows } from '../../cluster/single/synced-writes.ts'
 import { specRows } from '../../evm/upgrade/spec-rows.ts'
 import { oldFullNodes } from '../../evnode/version.ts'
 import { neighbourRows } from '../../host/container/neighbours.ts'
@@ -45,8 +46,10 @@ export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
       earlier: context.facts.collectEvidence?.starts,
       fallback: sequencer,
       goal: sequencer,
-      prepare: () =>
-        Promise.resolve({ next: { [source.spec.name]: hasNewNode(context) ? { [live]: next } : {} } }),
+      prepare: async () => {
+        const synced = await stageSyncedWrites(context, source)
+        return { next: { [source.spec.name]: hasNewNode(context) ? { ...synced, [live]: next } : synced } }
+      },
     })
   },
   changesOnly: (context) => listTrials(context, 'restart', [context.source]),
@@ -60,6 +63,7 @@ export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
       evidence: [
         ...(await nodeRows(context)),
         ...untriedStopRows(stop),
+        ...(await syncedWritesRows(context, context.source)),
         [
           'finality',
           'evha finds the submitted blocks on DA, and tells the store; that also heals finality that is stuck',

@@ -4,7 +4,9 @@ import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { shellProgram } from '../../base/shell-files.ts'
 import { marksPath } from '../../chain/da/marks.ts'
+import { heightQuestion, withStoreSettings } from '../../chain/offline-height.ts'
 import { type NewFile, swapFiles } from '../../cluster/member/version/swap.ts'
+import { syncedFiles } from '../../cluster/single/synced-writes.ts'
 import { afterStop, clientBootSeconds, rewindClient } from '../../evm/fit-client.ts'
 import { restartClientWords } from '../../evm/upgrade/restart-client.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
@@ -59,8 +61,16 @@ function switchPaths({ source: { spec }, run }: UpgradeContext) {
 /** The files that the switch exchanges. */
 export const switchedFiles = (context: UpgradeContext): NewFile[] => [
   ...(hasNewNode(context) ? [versionFile(context, context.source)] : []),
+  ...syncedFiles(context.source),
   ...clientFiles(context, context.source),
 ]
+
+/** After its kill a node could not start with a smaller memtable than it runs with. Its store is then opened with room first. */
+function fitMemtableText(context: UpgradeContext): string {
+  const { spec } = context.source
+  const fits = quoteAll(withStoreSettings(spec, ['false'], 'outgrown'))
+  return `${fits} || { stop_node; ${quoteAll(heightQuestion(context, spec, 'outgrown'))}; }`
+}
 
 function switchProgram(context: UpgradeContext): string {
   const { spec } = context.source
@@ -98,7 +108,7 @@ function switchProgram(context: UpgradeContext): string {
     installFunction('new'),
     installFunction('old'),
     `restore_files() {\n${restoreCommandLine({})}\n}`,
-    `restart_client() {\n${client === null ? ':' : `end_node ${quoteAll(restartClientWords(client))}`}\n}`,
+    `restart_client() {\n${fitMemtableText(context)}\n${client === null ? ':' : `end_node ${quoteAll(restartClientWords(client))}`}\n}`,
     `fit_client() {\n${fitClient === undefined ? ':' : `stop_node\n${quoteAll(fitClient.argv)}`}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')

@@ -1,12 +1,13 @@
 // No node starts on the copy of the store, and its home has no key: a second signature at one height would be a fork.
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
-import { whyNot } from '../../chain/offline-height.ts'
+import { whyNot, withStoreSettings } from '../../chain/offline-height.ts'
 import { pointless } from '../../cluster/found.ts'
 import { type Build, tryStop } from '../../cluster/member/trial/stop.ts'
 import { endTrials, scratchOf } from '../../cluster/member/trial/trial.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import { newBinary } from '../../cluster/member/version/swap.ts'
+import { databaseVariables } from '../../evnode/config/database.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { offlineHeightArgv, readOfflineHeight } from '../../evnode/store/store.ts'
 import { nodeCommand } from '../../evnode/unit/unit.ts'
@@ -97,7 +98,16 @@ function newProgram(context: UpgradeContext): Command['argv'] {
   const { image } = fact(context, 'installVersion')
   if (image === null) return asServiceUser(fact(context, 'check').user, [newBinary(spec).next])
   const volume = `--volume=${scratchOf(spec)}:${scratchOf(spec)}`
-  return ['docker', 'run', '--rm', '--network=none', volume, `--entrypoint=${image.program}`, image.pinned]
+  const options = [volume, ...databaseVariables(image.program).map((name) => `--env=${name}`)]
+  return [
+    'docker',
+    'run',
+    '--rm',
+    '--network=none',
+    ...options,
+    `--entrypoint=${image.program}`,
+    image.pinned,
+  ]
 }
 
 /** The node reads all flags before it prints its help. 0 is a value of every type, and the real values may be secrets. */
@@ -163,9 +173,11 @@ async function tryStore(context: UpgradeContext): Promise<UpgradeFacts['tryVersi
   const { source } = context
   const { name, binary } = source.spec
   const { head, user } = fact(context, 'check')
-  const [, ...question] = offlineHeightArgv({ binary, home: scratchOf(source.spec) })
-  const open = async (which: string, program: Command['argv']) => {
-    const command = changes(`${which} opens the copy`, [...program, ...question], { timeoutMs: openMaxMs })
+  const copy = { ...source.spec, home: scratchOf(source.spec) }
+  const [, ...question] = offlineHeightArgv(copy)
+  const open = async (which: string, file: string, program: Command['argv']) => {
+    const argv = withStoreSettings({ ...copy, binary: file }, [...program, ...question])
+    const command = changes(`${which} opens the copy`, argv, { timeoutMs: openMaxMs })
     const { stdout, stderr } = await runCommand(context, source, command)
     if (context.dryRun) return head.height
     const read = readOfflineHeight(`${stdout}\n${stderr}`)
@@ -179,9 +191,10 @@ async function tryStore(context: UpgradeContext): Promise<UpgradeFacts['tryVersi
       again("a build of this chain's application that keeps the store's format"),
     )
   }
+  const newFile = fact(context, 'installVersion').image?.program ?? newBinary(source.spec).next
   const beganMs = context.now()
-  const height = await open('the new version', newProgram(context))
+  const height = await open('the new version', newFile, newProgram(context))
   const openMs = context.now() - beganMs
-  await open('the old version, after the new one,', asServiceUser(user, [binary]))
+  await open('the old version, after the new one,', binary, asServiceUser(user, [binary]))
   return { height, openMs }
 }

@@ -31,6 +31,7 @@ import { runCommand, runOk, until } from '../../../step-kit/run-command.ts'
 import type { Host } from '../../../step-kit/step.ts'
 import type { StopTrial } from '../../../step-kit/window-figures.ts'
 import { howItExecutes, makeThrowawayKey, throwawayKey } from './signing.ts'
+import { copyStoreSettings } from './store-settings.ts'
 import { endTrials, scratchOf, startTrial, type TrialContext, trialUnit } from './trial.ts'
 
 /** The build to try, and what to do when it is refused. */
@@ -144,12 +145,14 @@ async function startThrowaway(
   const { spec } = host
   const { binary, home } = throwaway
   const user = serviceUser(context, spec)
-  const { unit } = await readNodeFiles(context, host)
+  const files = await readNodeFiles(context, host)
+  const { unit } = files
   const executes = await howItExecutes(context, host, unit)
   if (executes === null)
     return 'evha cannot play the execution client of this application here; for `evm` it needs perl'
   const made = await runCommand(context, host, makeThrowawayKey({ ...spec, binary }, user))
   if (made.exitCode !== 0) return `it made no throwaway chain; ${lastWordsIn(made.stderr)}`
+  await copyStoreSettings(context, { ...host, spec: throwaway }, files)
   await runOk(context, host, markFirstBlocks(throwaway, user))
   const engine = executes === 'evm' ? `${home}/empty-engine.sh` : undefined
   if (engine !== undefined)
