@@ -25,8 +25,9 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 recovery=93-evha-recover.conf
 hold=all abstains=1 isUnfit=1 fault='' hasReadDa=0 hasReadAll=0 isCutOff=0 holdsUsers=0 limitsSenders=1 peers=()
 
-# The spare of the drop-in lies beside this program.
-is_installed() { [[ -e $dropIn || -e ${0%/*}/${dropIn##*/} ]]; }
+# The spare of the drop-in lies beside this program. systemd 239 does not read it.
+spare=${0%/*}/${dropIn##*/}
+is_installed() { [[ -e $dropIn || -e $spare && $(systemctl show "$unit" --property=DropInPaths) == *"$spare"* ]]; }
 
 # Nothing would ever lift these rules again.
 leave_host() {

@@ -105,7 +105,8 @@ export function installGuard(spec: NodeSpec): Command {
 /** Whether the drop-in that systemd reads runs a guard, of whichever release. */
 async function isGuarded(context: CommonContext, host: Host): Promise<boolean> {
   const { dropIn, spare } = guardFiles(host.spec)
-  const read = script('cat -- "$1" 2>/dev/null || cat -- "$2" 2>/dev/null || :', dropIn, spare)
+  const { dropIns } = await unitStateOn(context, host)
+  const read = script('cat -- "$1" 2>/dev/null || :', dropIns.includes(spare) ? spare : dropIn)
   return (await runOk(context, host, reads("read the guard's drop-in", read))).includes(guardProgramName)
 }
 

@@ -168,7 +168,8 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['before', 'if ! install_filter; then', 'if install_filter && false; then'],
   ],
   guardEnds: [
-    ['is_installed', ' || -e ${0%/*}/${dropIn##*/}', ''],
+    ['is_installed', '-e $spare', '-d $spare'],
+    ['is_installed', '*"$spare"*', '*'],
     ['after', '[ ! -e "$volatile/allowed" ] || ', ''],
     ['after', 'install_filter', ':'],
     ['watch', '[ -e "$volatile/allowed" ]', ':'],

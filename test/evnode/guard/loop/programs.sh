@@ -56,6 +56,7 @@ case $name in
     case $* in
       *MainPID,InvocationID) cat "$HOST/main-process" ;;
       *User,UID*) cat "$HOST/node-user" ;;
+      *=DropInPaths) cat "$HOST/drop-ins" ;;
       *NRestarts*) echo 0 ;;
       is-active*) echo active ;;
     esac

@@ -672,7 +672,8 @@ export const scenarios = {
     async (host) => {
       await follows(host)
       host.write('restore-fails')
-      await host.later(10)
+      host.flushTables()
+      await host.later(1)
       expect(host.guardCode).toBe(1)
       // A new guard loads its rules in its first round.
       await host.watch()
@@ -696,10 +697,12 @@ export const scenarios = {
       await host.stopGuard()
       const spare = host.dropIn.replace('units/', 'units.attached/')
       host.write(spare)
+      host.write('drop-ins', `DropInPaths=${host.path(spare)}`)
       host.delete(host.dropIn)
       expect(await host.verb('after')).toMatchObject({ code: 0 })
       expectHeld(host, abstaining)
-      host.delete(spare)
+      // systemd 239 reads no spare.
+      host.write('drop-ins', 'DropInPaths=')
       expect(await host.verb('after')).toMatchObject({ code: 0 })
       expect(host.passing).toEqual(everything)
     },
