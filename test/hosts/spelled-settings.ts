@@ -111,18 +111,31 @@ export function withSpelledSettings(onFive: Stage<Hosts>): void {
       ).toEqual(tuned)
   })
 
-  stage('a follower that runs with another namespace blocks, and is not made leader', async (hosts) => {
-    const [leader, member] = [await leaderOf(hosts), await followerOf(hosts)]
-    await restartsWith(hosts, member, `sed -i s/0x1234567890abcdef/other/ ${config}`)
-    expect(await blocker(hosts, /da\.data_namespace/)).toMatchObject({ id: 'settings-differ', host: member })
-    const { code } = await hosts.evha(
-      ...['restart', hosts.runbook, '--leader', member, '--confirm', `restart=${hosts.chain}`],
-    )
-    expect([code === 0, await leaderOf(hosts)]).toEqual([false, leader])
-    await hosts.evha('abort')
-    await restartsWith(hosts, member, `sed -i 's/other # ours/0x1234567890abcdef # ours/' ${config}`)
-    await makesBlocks(hosts)
-  })
+  stage(
+    'a follower with another namespace does not start; without a record it is not made leader',
+    async (hosts) => {
+      const [leader, member] = [await leaderOf(hosts), await followerOf(hosts)]
+      await runOnHost(
+        hosts,
+        member,
+        `sed -i s/0x1234567890abcdef/other/ ${config} && ! systemctl restart ev-node`,
+      )
+      expect(await blocker(hosts, /its fence refuses its start/)).toMatchObject({ host: member })
+      await restartsWith(hosts, member, 'rm /var/lib/evha/namespaces && systemctl reset-failed ev-node')
+      await namespacesOn(hosts, member)
+      expect(await blocker(hosts, /da\.data_namespace/)).toMatchObject({
+        id: 'settings-differ',
+        host: member,
+      })
+      const { code } = await hosts.evha(
+        ...['restart', hosts.runbook, '--leader', member, '--confirm', `restart=${hosts.chain}`],
+      )
+      expect([code === 0, await leaderOf(hosts)]).toEqual([false, leader])
+      await hosts.evha('abort')
+      await restartsWith(hosts, member, `sed -i 's/other # ours/0x1234567890abcdef # ours/' ${config}`)
+      await makesBlocks(hosts)
+    },
+  )
 
   onFive('a new member gets the same namespaces, and not the address that node-1 announces', async (five) => {
     const hosts = only(five, 'node-1', 'node-2', 'node-4')
