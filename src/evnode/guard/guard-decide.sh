@@ -45,7 +45,7 @@ waits_for_clock() { [ "$clock" != other ] && ((clockWait > 0)) && { [ "$role" = 
 find_doubt() {
   if ((hasClockJumped)); then doubt='clock-ahead'
   elif ((clockWait > 0)); then doubt='block-ahead'
-  elif ((!isLogRead)); then doubt=log-unread
+  elif ((!isLogRead)); then doubt='log-unread'
   elif ((highest > (logged > 0 ? logged : stored))); then doubt=gone-back
   elif ((isStateInDoubt)); then doubt='state-in-doubt'
   elif ((!isCompared)); then doubt='da-unread'

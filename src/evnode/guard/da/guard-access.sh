@@ -65,12 +65,12 @@ judge_submissions() {
   da=ok
   { read -r height failed < "$volatile/refused"; } 2>/dev/null
   if [ -n "$failed" ] && ((submittedBoth > height)); then failed='' && rm -f "$volatile/refused"; fi
-  ! has_failed_to_submit || da=has-failed
+  ! has_failed_to_submit || da='has-failed'
   # With that strategy a leader may submit nothing for hours.
   [[ $da != ok || -n $failed ]] || { ((unsentAge > submitWait)) && [ "${setting[da.batching_strategy]:-}" != size ]; } || return 0
   try_submission || { da=cannot-submit && : > "$volatile/unable"; }
   if [[ $da != ok && $role == leader ]]; then note refused "$submittedBoth $access"; fi
-  [[ $da != ok || $access != "$failed" ]] || da=has-failed
+  [[ $da != ok || $access != "$failed" ]] || da='has-failed'
 }
 
 probe_da() {
