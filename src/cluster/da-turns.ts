@@ -11,6 +11,7 @@ import {
 } from '../chain/da/progress.ts'
 import { type DaContext, ownRoute } from '../chain/da/route.ts'
 import { lastBlobsOn } from '../chain/da/stalls.ts'
+import { findCureOfUnsent } from '../chain/da/unsent.ts'
 import { isPolled } from '../evnode/config/da-polling.ts'
 import { daTripsToStart } from '../evnode/da.ts'
 import { configOn } from '../host/systemd/started-node.ts'
@@ -158,13 +159,12 @@ export async function whyNotSubmitted(
   const missing = await untilSubmitted(context, cluster.members, height, await configOn(context, leader))
   if (missing === null) return null
   const blocker = blockerOf(await orNull(context, () => accessOf(context, leader)))
-  return blocker === undefined
-    ? { why: missing.why, cure: readLog(leader) }
-    : { why: `${missing.why}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
+  if (blocker !== undefined)
+    return { why: `${missing.why}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
+  // A run is open, so `evha restart` would refuse.
+  const restart = `on ${leader.spec.name}: systemctl restart ${leader.spec.unit}`
+  return { why: missing.why, cure: await findCureOfUnsent(context, leader, restart) }
 }
-
-export const readLog = ({ spec }: Pick<Host, 'spec'>) =>
-  `read what DA answers the leader, on ${spec.name}: journalctl -u ${spec.unit} | grep 'DA.*submission failed'`
 
 /** The same, and throws when the block is not on DA. `then` is what to type after the cure. */
 export async function mustSubmit(

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { endpointAt } from '../../src/chain/da/places.ts'
 import { lossRows } from '../../src/check/host-loss.ts'
+import { summaryOfText } from '../../src/check/inspect/standing.ts'
 import { judge } from '../../src/check/verdict.ts'
 import { hasOtherPublicClient } from '../../src/host/client/process.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
@@ -160,6 +161,18 @@ test('a leader without funds beside a bare majority gets the cause and the comma
     ),
   })
   expect(findingOf('da-not-submitted', ...empty)?.cure).not.toContain('evha restart')
+})
+
+test("a leader's log is searched only if it has a failed submission; one that hangs needs a restart", () => {
+  const overdue = { 'daHeights.submitted': { height: 9, waitedMs: 218e3, rises: false } }
+  const cureAfter = (...messages: string[]) => {
+    const log = summaryOfText(
+      messages.map((message) => JSON.stringify({ level: 'error', message })).join('\n'),
+    )
+    return findingOf('da-not-submitted', overdue, on(3, { log: { value: log } }))?.cure
+  }
+  expect(cureAfter('DA layer submission failed')).toMatch(/grep 'DA.*submission failed'$/)
+  expect(cureAfter()).toMatch(/hangs.*`evha restart RUNBOOK --node node-3`$/)
 })
 
 test('while submissions are overdue, check names the included heights that are false', () => {

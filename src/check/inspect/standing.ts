@@ -1,5 +1,6 @@
 import { lastProduced } from '../../chain/blocks.ts'
 import { refusalsIn } from '../../chain/da/oversized.ts'
+import { hasDaError } from '../../chain/da/unsent.ts'
 import { heightOf } from '../../chain/head.ts'
 import { highestHead, isIn, type MemberStatus, probeTwice, probeWithin } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
@@ -165,6 +166,7 @@ export function summaryOf(events: readonly LogEvent[]): LogSummary {
   return {
     ...(firstLed?.kind === 'produced' ? { ledFrom: firstLed.height } : {}),
     ...(refusalsIn(events).length > 0 ? { hasOversized: true } : {}),
+    ...(hasDaError(events.slice(starts.at(-1) ?? 0)) ? { hasDaError: true } : {}),
     refuses: refusedBlock(events),
     error: error.replaceAll('\n', ': ').slice(0, errorMax),
     produced: lastProduced(events.slice(starts.at(-1) ?? 0)) ?? 0,

@@ -4,6 +4,7 @@ import { type DaPlace, daPlaceOf } from '../../chain/da/places.ts'
 import { inheritedRoute } from '../../chain/da/polling.ts'
 import { falseHeightsInWords, inspectStalls } from '../../chain/da/stalls.ts'
 import { markedBlocksMax } from '../../chain/da/submitted-blocks.ts'
+import { findCureOfUnsent } from '../../chain/da/unsent.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { Build } from '../../evnode/version.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
@@ -37,7 +38,7 @@ export async function daFindings(
 
 /** The members get these heights with the store. */
 async function stallFindings(context: StepContext, config: NodeConfig): Promise<Finding[]> {
-  const { name, unit } = context.source.spec
+  const { name } = context.source.spec
   const {
     progress,
     submitted,
@@ -50,7 +51,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
       warns('da-not-submitted', name, {
         what: `no block after ${submitted.height} reaches DA${falseHeightsInWords(progress.map((one) => ({ name, ...one })))}`,
         why: 'the migration cannot be finished before a block of the cluster is on DA',
-        cure: `read what DA answers: journalctl -u ${unit} | grep 'DA.*submission failed'`,
+        cure: await findCureOfUnsent(context, context.source, '`evha restart RUNBOOK`'),
         evidence: seen,
       }),
     )

@@ -6,7 +6,7 @@ import { downtimesInWords } from '../../chain/da/forced.ts'
 import { daHostPort } from '../../chain/da/outlook.ts'
 import { falseHeightsInWords, type Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
-import { readLog } from '../../cluster/da-turns.ts'
+import { cureOfUnsent } from '../../chain/da/unsent.ts'
 import { daStartFlag, daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
 import { containerDir, entrypointLine } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
@@ -77,7 +77,10 @@ function blockerOf(node: NodeSnapshot, roster: Roster): Finding | undefined {
 /** The cure for a leader that cannot submit. Its guard hands over by itself, unless that would stop the chain. */
 function cureForLeader(leader: NodeSnapshot, { nodes }: Snapshot, roster: Roster): string {
   const blocker = blockerOf(leader, roster)
-  const own = blocker?.cure ?? readLog(leader)
+  const log = ifKnown(leader.log)
+  const isLogSilent = log !== undefined && log.hasDaError !== true
+  const own =
+    blocker?.cure ?? cureOfUnsent(leader.spec, isLogSilent, `\`${restartOf(roster, leader.spec.name)}\``)
   const able = nodes.filter(
     (node) =>
       node !== leader &&
