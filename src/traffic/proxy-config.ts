@@ -218,7 +218,7 @@ export function nodeProgram({ chain, targets, isLazy, pace, proxies, place = 0 }
   return `-- Written by evha. The program of the proxy, and before it its settings.
 local single, waitMaxMs, transactionBytesMax = "${single}", ${waitMaxMs}, ${transactionBytesMax(chain)}
 local isLazy, blockMs, queuedAfterMs = ${isLazy}, ${atLeastUsual(pace?.blockTimeMs)}, ${queuedMs}
-local proxies, place, portionBytes = ${proxies}, ${place}, ${portionBytes}
+local proxies, place, portionBytes, seenBytesMax = ${proxies}, ${place}, ${portionBytes}, ${seenBytesMax}
 local nodes = {
 ${targets.map(({ name, rpc }) => `  { ${luaPeer(name, rpc)} },`).join('\n')}
 }

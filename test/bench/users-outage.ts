@@ -7,8 +7,8 @@ import { Users } from '../../lab/users/users.ts'
 import { connectOn } from '../hosts/connect.ts'
 import { addressOf, type Hosts } from '../hosts/hosts.ts'
 import { txUrl, withRoute } from '../hosts/users.ts'
-import { includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
-import { confirm } from '../site/site.ts'
+import { headOf, includedOf, leaderOf, makesBlocks } from '../site/blocks.ts'
+import { confirm, until } from '../site/site.ts'
 import { freshChain, outputOnHost, runbookOf } from './arena.ts'
 
 const awayMs = 40_000
@@ -17,6 +17,24 @@ const noticedMs = 3_000
 /** Each makes 256 KiB a second. */
 const sizes = [64, 4, 256, 16, 1_024].map((kib) => kib * 2 ** 10)
 const say = (text: string) => process.stdout.write(`${text}\n`)
+
+/** The node gives DA one blob at a time, so a backlog takes a while. */
+async function becomesFinal(hosts: Hosts, running: readonly string[]): Promise<void> {
+  const head = await headOf(hosts, running)
+  for (const host of running) {
+    const isFinal = async () => ((await includedOf(hosts, host)) ?? 0) >= head || undefined
+    await until(`block ${head} final on ${host}`, isFinal, 300_000).catch(async (thrown: unknown) => {
+      say(
+        await outputOnHost(
+          hosts,
+          host,
+          'journalctl -u ev-node -o cat | grep -a -e submit -e rror | tail -40',
+        ),
+      )
+      throw thrown
+    })
+  }
+}
 
 async function outage(hosts: Hosts, running: readonly string[], away: readonly string[], bytes: number) {
   const onEach = (verb: string) =>
@@ -37,7 +55,7 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
   }
   await users.answered()
   await sleep(3_000)
-  await includesHead(hosts, running)
+  await becomesFinal(hosts, running)
   await users.readFrom(connectOn(hosts.dir, 'node-1', '127.0.0.1', 7331))
   const { sent, refused, lost, longestWaitMs } = await users.count([])
   const missed = users.missingAtMs.filter((atMs) => atMs >= heldFromMs).length
@@ -50,6 +68,7 @@ export async function measureOutages(hosts: Hosts, rounds: number): Promise<void
   writeFileSync(hosts.runbook, runbookOf(hosts))
   await freshChain(hosts, 10)
   await withRoute(hosts)
+  await becomesFinal(hosts, ['node-1'])
   say(
     '| away | bytes each | sent | sent after the stop, in no block | all refused | all accepted and lost | longest wait, ms | final |',
   )

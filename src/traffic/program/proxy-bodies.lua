@@ -27,6 +27,7 @@ function Count:http_payload(txn, message)
   local waiting = #(message:body() or "")
   if self.passed + waiting > transactionBytesMax then
     self.passed = self.passed + waiting
+    end_ticket(txn:get_var("txn.ticket") or 0)
     message:remove()
     return
   end
@@ -45,7 +46,7 @@ function Count:http_payload(txn, message)
     return end_ticket(id, true)
   end
   if age(self.endedMs) > waitMaxMs then return txn:done({ status = 503 }) end
-  filter.wake_time(lookMs)
+  filter.wake_time(look_ms())
   return 0
 end
 

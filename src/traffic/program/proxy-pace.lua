@@ -6,12 +6,10 @@
 local shareBytes = portionBytes // proxies
 -- A block adds up to five bytes to each transaction.
 local wrappingBytes = 5
--- A body in chunks counts as this much until its end.
-local unsizedBytes = shareBytes // 16
 -- A request that has no answer after this time counts as arrived, so that a stalled sender holds up nobody for long.
 local arrivesWithinMs = 15000
--- A waiting request looks this often. HAProxy does not say when it has ended one, so one that looks no more has lost its place.
-local lookMs, goneMs = 100, 2000
+-- HAProxy does not say when it has ended a waiting request. One that has not looked for this long has lost its place.
+local goneMs = 5000
 -- A lazy chain makes no block for requests without a transaction. It has none if it rests for this long.
 local idleMs = queuedAfterMs + blockMs + 30000
 
@@ -22,6 +20,9 @@ local underWay, arrived = {}, { { bytes = unsealed, atMs = beganMs, isAssumed = 
 -- The ends of bodies go first, because the node has the rest of them already.
 local ends, requests = { first = 1, last = 0 }, { first = 1, last = 0 }
 local lastId = 0
+
+-- A waiting request looks this often. A crowd must leave HAProxy the time for its checks.
+local function look_ms() return math.min(1000, 100 + (requests.last - requests.first) // 4) end
 
 local function is_paced() return waitedMs + queuedAfterMs > drainedMs end
 
@@ -99,6 +100,7 @@ local function turn_for(queue, bytes)
     end
     if bytes > 0 and (ticket == nil or ticket.isDropped) then ticket = enqueue(queue, bytes) end
     if ticket and ticket.id then
+      ticket.isTaken = isOpen
       if isOpen then return ticket.id end
       end_ticket(ticket.id)
       ticket = nil
@@ -110,25 +112,33 @@ end
 
 repeat_until_over(is_over, function()
   for id, ticket in pairs(underWay) do
-    if age(ticket.grantedMs) > arrivesWithinMs then end_ticket(id, true) end
+    ticket.isDropped = not ticket.isTaken and age(ticket.lookedMs) > goneMs
+    if ticket.isDropped or age(ticket.grantedMs) > arrivesWithinMs then end_ticket(id, ticket.isTaken) end
   end
   while arrived[1] and is_sealed(arrived[1]) do unsealed = unsealed - table.remove(arrived, 1).bytes end
   grant_all()
   core.msleep(50)
 end)
 
+-- A body in chunks gets its true turn at its end. This guess only keeps the node from holding many large ones until then.
+local function guess_bytes(txn)
+  if is_open(txn) and not is_paced() then return 0 end
+  core.msleep(50)
+  local seen = txn.f:req_body_len() or 0
+  return seen < seenBytesMax and seen + 1 or shareBytes // 16
+end
+
 -- HAProxy's own retries cannot notice a reload, so a request waits here. It has no ticket if it has waited in vain.
 core.register_action("await_turn", { "http-req" }, function(txn)
   local cameMs, date = now(), txn.f:date(0, "ms")
   -- Some applications take a transaction from the query.
-  local bytes = (txn:get_var("txn.bytes") or 0) + #(txn.f:query() or "")
-  local isChunked = txn:get_var("txn.chunked")
-  local turn = turn_for(requests, isChunked and (is_paced() or not is_open(txn)) and unsizedBytes or bytes > 0 and bytes + wrappingBytes or 0)
+  local bytes = (txn:get_var("txn.chunked") and guess_bytes(txn) or txn:get_var("txn.bytes") or 0) + #(txn.f:query() or "")
+  local turn = turn_for(requests, bytes > 0 and bytes + wrappingBytes or 0)
   while age(cameMs) <= waitMaxMs and not is(txn.f:stopping()) do
     local id = turn(txn)
     if id then return txn:set_var("txn.ticket", id) end
     txn:set_var("txn.came", date)
-    core.msleep(lookMs)
+    core.msleep(look_ms())
   end
 end)
 

@@ -108,7 +108,7 @@ local function judge(node)
 end
 
 -- After a reload this process only follows the blocks while the end of a body waits for them.
-local function is_over() return is(core.get_info().Stopping) and age(waitedMs) > 2 * restMs end
+local function is_over() return is(core.get_info().Stopping) and age(waitedMs) > 2000 end
 
 for _, node in ipairs(nodes) do
   local triedMs = 0
@@ -119,7 +119,7 @@ for _, node in ipairs(nodes) do
       node.ledMs, node.roseMs, node.isReady, node.answers, triedMs = leads and now() or nil, nil, false, false, 0
     end
     if not node.isOpen or not leads then judge(node) end
-    local isHurried = age(waitedMs) < restMs
+    local isHurried = age(waitedMs) < 1000
     if (leads or node.name ~= single) and age(triedMs) >= (not leads and followerRestMs or isHurried and hurriedMs or restMs) then
       triedMs = now()
       inspect(node)
