@@ -206,6 +206,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
         const { clients } = await goesAlone(lab, 'rollback', 'rollback')
         expect(clients).toMatchObject(lab.names.map((node) => ({ node, why: null })))
         await noWarmUpIsLeft(lab)
+        await runOnHost(lab, 'node-1', 'grep -q syncwrites=true var/lib/ev-node/config/evnode.yaml')
       }),
   )
 })
