@@ -49,7 +49,8 @@ doze() {
 ask_clock() {
   local question
   printf -v question %s%08x "$clockQuestion" $(($2 / clockJumpMax))
-  if ! ask_raft "$1" "$question"; then ! ask_raft "$1" || echo other
+  # A peer that starts, or is busy, may miss one question.
+  if ! ask_raft "$1" "$question" && { ask_raft "$1" || return 0; } && ! ask_raft "$1" "$question"; then echo other
   elif ask_raft "$1" "${clockQuestion}never"; then echo mute
   else echo same; fi
 }
@@ -61,13 +62,13 @@ compare_clocks() {
     case $word in same) same=$((same + 1)) ;; mute) mute=$((mute + 1)) ;; *) verdict=other ;; esac
   done < <(exec 2> /dev/null; for peer in "${peers[@]}"; do ask_clock "$peer" $((now + $1)) & done; wait)
   if ((same >= quorum)) || { [ "$verdict" = unknown ] && ((same + mute >= quorum)); }; then verdict=same; fi
-  note clock-compared "$verdict $1"
+  note clock-compared "$verdict $1 $now"
 }
 
 observe_clock() {
-  local verdict='' offset=0
+  local verdict='' offset=0 askedAt=0
   clockWait=$((loggedTime > wall ? loggedTime - wall : 0))
-  { read -r verdict offset < "$volatile/clock-compared"; } 2>/dev/null
+  { read -r verdict offset askedAt < "$volatile/clock-compared"; } 2>/dev/null
   # An answer about another time says nothing. The two clocks change their seconds at different moments.
   clock=unknown
   if [ -n "$verdict" ] && (((offset - clockOffset) ** 2 <= 1)); then clock=$verdict; fi
@@ -77,6 +78,8 @@ observe_clock() {
     hasClockJumped=0 isHeldForClock=0
   fi
   lasts jumpAge "$hasClockJumped"
+  refusedAfter=0
+  [ "$clock" != other ] || refusedAfter=$((askedAt - now + jumpAge))
   # evha itself has compared the clocks of a new cluster.
   if [ "$clock" != same ] && ((hasAnswered && (logged > 0 || isLive || hasClockJumped))); then
     every $((isHeldForClock ? 0 : 3)) compare_clocks "$clockOffset"

@@ -84,7 +84,7 @@ as_held_leader() {
   find_doubt
   if ((hasClockJumped)); then
     # The other clocks may jump too, and the node moves its newest transactions to its disk.
-    ((jumpAge <= scrapeWait + 1)) || choose leave_for_clock
+    if ((jumpAge > scrapeWait + 1 && (refusedAfter >= 2 || jumpAge > stallMax))); then choose leave_for_clock; fi
   elif ((!isOwnTerm)); then
     ((roleAge < silenceMax)) || choose end 'This member was elected, and its Raft log does not show that.'
   elif ((hasSigned)); then

@@ -102,6 +102,7 @@ initial_facts() {
   clock=unknown     # same, other or unknown: whether a quorum has its time
   hasClockJumped=0  # ahead, and no quorum has the new time
   jumpAge=0         # since then
+  refusedAfter=0    # how long after the jump the peers still had another time
   loggedTime=0      # of the last block in the Raft log
   clockWait=0       # until that time
   claimsLead=0      # it has lost the lead by a jump, and can take it back

@@ -108,10 +108,14 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
 ])
 
 table('the clock is ahead, or has been', member, action, [
-  ['it has just jumped', `${elected} hasSigned=1 wasHeld=0 hasClockJumped=1 jumpAge=2`, 'none'],
+  [
+    'it has just jumped',
+    `${elected} hasSigned=1 wasHeld=0 hasClockJumped=1 jumpAge=2 refusedAfter=2`,
+    'none',
+  ],
   [
     'no quorum follows the jump',
-    `${elected} hasSigned=1 wasHeld=0 hasClockJumped=1 jumpAge=3`,
+    `${elected} hasSigned=1 wasHeld=0 hasClockJumped=1 jumpAge=3 refusedAfter=2`,
     'leave_for_clock',
   ],
   [
@@ -125,6 +129,8 @@ table('the clock is ahead, or has been', member, action, [
     `${elected} stored=90 hold=level roleAge=99 clockWait=9`,
     'none',
   ],
+  ['the peers have not answered a jump yet', `${elected} hasClockJumped=1 jumpAge=15`, 'none'],
+  ['they never do', `${elected} hasClockJumped=1 jumpAge=16`, 'leave_for_clock'],
   ['its own clock is behind', `${elected} hold=level roleAge=4 clockWait=30 clock=other`, 'end'],
   ['a member hangs meanwhile', 'role=closed hasProduced=1 quiet=9 clockWait=99', 'resign'],
   ['a former leader wants the lead back', `${elected} hold=none isCalm=1 hasClaimant=1`, 'return_lead'],
