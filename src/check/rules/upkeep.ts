@@ -100,7 +100,7 @@ function kmsFindings({ spec, config }: MemberSettings, leader: MemberSettings | 
 function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
   const { name, unit } = spec
   const cure = `evha repair RUNBOOK ${name}`
-  const { dropIn } = memberFenceFiles(spec)
+  const { dropIn, spare } = memberFenceFiles(spec)
   const found: Finding[] = []
   if (damage === 'raft')
     found.push(
@@ -131,7 +131,10 @@ function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
         cure: 'evha check RUNBOOK --fix',
         evidence: `there is no ${dropIn}`,
       }),
-      fix: { commands: [installMemberFence(spec).argv], undo: `rm ${dropIn}; systemctl daemon-reload` },
+      fix: {
+        commands: [installMemberFence(spec).argv],
+        undo: `rm ${dropIn} ${spare}; systemctl daemon-reload`,
+      },
     })
   return found
 }
