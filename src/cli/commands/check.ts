@@ -5,6 +5,7 @@ import type { CheckReport } from '../../run/api.ts'
 import { failureOfCure } from '../../run/state/cure.ts'
 import { withRunbook } from '../../run/with-runbook.ts'
 import { loadRunbook } from '../../runbook/load.ts'
+import type { Finding } from '../../step-kit/finding.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { printable } from '../../ui/printable.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
@@ -93,7 +94,21 @@ function nextAfter(
     : ['after these fixes, continue with:', command('check RUNBOOK')]
 }
 
-/** The same command would fail in the same way. */
+/** The same command would fail in the same way, so it is no cure. */
+function withoutFailedCures({ report, done }: Fixed): CheckReport {
+  const renewed = <One extends Pick<Finding, 'host' | 'what' | 'cure'>>(one: One): One => {
+    const why = done?.find(({ host, what }) => host === one.host && what === one.what)?.failed ?? null
+    return why === null
+      ? one
+      : { ...one, cure: `remove what has made evha's fix fail on ${one.host}: ${why}` }
+  }
+  return {
+    ...report,
+    findings: report.findings.map(renewed),
+    ...(report.cause ? { cause: renewed(report.cause) } : {}),
+  }
+}
+
 const afterFailedFix = (runbook: string, { stateDir }: SharedOptions) => [
   'a fix has failed, and repeating it will not help. Remove the cause that its line `not fixed` names; then type:',
   `  ${withRunbook('evha check RUNBOOK', runbook, stateDir)}`,
@@ -122,7 +137,7 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
     tell,
     mayDowngrade,
   )
-  const result = told(fixed.report, shared)
+  const result = told(withoutFailedCures(fixed), shared)
   const { report, ...changes } = fixed
   const json = jsonOf('fixed', { ...report, ...changes })
   if (fixed.done !== null) {

@@ -104,14 +104,20 @@ day('a migration and a restart ask for check --fix beside an old launcher', asyn
   expect((await today.expectExit(3, 'restart RUNBOOK')).said).toContain('the launcher of node-2')
 })
 
-day('check --fix restores a guard and a fence from nothing, and is not the cure of its own failure', async (today) => {
-  await today.migrated()
-  const blocker = `${spares}/evha-guard.values.new`
-  await today.runOnHost('node-2', `rm -r ${dropIns} ${spares}; mkdir -p ${blocker}; systemctl daemon-reload`)
-  const { said } = await today.expectExit(3, 'check RUNBOOK --fix --yes')
-  expect(said).toContain('repeating it will not help')
-  expect(said).not.toContain('evha can fix')
-  await today.runOnHost('node-2', `rm -r ${spares} ${dropIns}; systemctl daemon-reload`)
-  await today.expectExit(0, 'check RUNBOOK --fix --yes')
-  expect((await today.check(0)).findings.filter(({ fix }) => fix !== undefined)).toEqual([])
-})
+day(
+  'check --fix restores a guard and a fence from nothing, and is not the cure of its own failure',
+  async (today) => {
+    await today.migrated()
+    const blocker = `${spares}/evha-guard.values.new`
+    await today.runOnHost(
+      'node-2',
+      `rm -r ${dropIns} ${spares}; mkdir -p ${blocker}; systemctl daemon-reload`,
+    )
+    const { said } = await today.expectExit(3, 'check RUNBOOK --fix --yes')
+    expect(said).toContain('repeating it will not help')
+    expect(said).not.toMatch(/evha check \S+ --fix/)
+    await today.runOnHost('node-2', `rm -r ${spares} ${dropIns}; systemctl daemon-reload`)
+    await today.expectExit(0, 'check RUNBOOK --fix --yes')
+    expect((await today.check(0)).findings.filter(({ fix }) => fix !== undefined)).toEqual([])
+  },
+)
