@@ -20,7 +20,7 @@ other_namespace() {
       word = substr(word, length(sign) + 1)
       size = word ~ /^0x[0-9a-f]+$/ ? in_base(substr(word, 3), 16) : word ~ /^0b[01]+$/ ? in_base(substr(word, 3), 2) : \
         word ~ /^0o[0-7]+$/ ? in_base(substr(word, 3), 8) : word ~ /^0[0-7]*$/ ? in_base(word, 8) : -1
-      if (size < 0 || size > 2 ^ (sign == "" ? 64 : 63)) {
+      if (size < 0 || size > (sign == "" ? 18446744073709551616.0 : 9223372036854775808.0)) {
         if (word !~ /^([.][0-9]+|[0-9]+([.][0-9]*)?)(e[-+]?[0-9]+)?$/) return 0
         size = word + 0
         # Too large for a float. Some programs of awk make 0 of that.
