@@ -1,5 +1,5 @@
-// `script/bench users [ROUNDS] --outage`: a single sequencer, and then the majority of its cluster, are stopped for 40 s without
-// a word to the proxy. Users send 256 KiB a second, so the proxy holds two blobs' worth.
+// `script/bench users [ROUNDS] --outage`: a single sequencer is frozen for 40 s, and then its cluster's followers are stopped as long,
+// without a word to the proxy. Users send 256 KiB a second, so the proxy holds two blobs' worth.
 
 import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -37,16 +37,19 @@ async function becomesFinal(hosts: Hosts, running: readonly string[]): Promise<v
 }
 
 async function outage(hosts: Hosts, running: readonly string[], away: readonly string[], bytes: number) {
+  const isCluster = running.length > 1
+  // A single sequencer that anybody but evha stops may lose finality by itself (known-problems.md: 19).
+  const [leave, comeBack] = isCluster ? ['stop', 'start'] : ['kill -s STOP', 'kill -s CONT']
   const onEach = (verb: string) =>
     Promise.all(away.map((host) => outputOnHost(hosts, host, `systemctl ${verb} ev-node`)))
   const users = new Users(txUrl, 2 ** 18 / bytes, connectOn(hosts.dir, 'da', addressOf('da'), 9090), bytes)
   let heldFromMs: number
   try {
     await sleep(3_000)
-    await onEach('stop')
-    heldFromMs = Date.now() + (running.length > away.length ? noticedMs : 0)
+    await onEach(leave)
+    heldFromMs = isCluster ? Date.now() + noticedMs : 0
     await sleep(awayMs)
-    await onEach('start')
+    await onEach(comeBack)
     await makesBlocks(hosts, ...running)
     // New requests arrive while the held ones go on.
     await sleep(10_000)
@@ -70,7 +73,7 @@ export async function measureOutages(hosts: Hosts, rounds: number): Promise<void
   await withRoute(hosts)
   await becomesFinal(hosts, ['node-1'])
   say(
-    '| away | bytes each | sent | sent after the stop, in no block | all refused | all accepted and lost | longest wait, ms | final |',
+    "| away | bytes each | sent | in no block, without a leader's last seconds | all refused | all accepted and lost | longest wait, ms | final |",
   )
   say(`|${'---|'.repeat(8)}`)
   const round = async (k: number, running: readonly string[], away: readonly string[], what: string) =>

@@ -68,7 +68,8 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   })
 
   test('the ends of chunked bodies wait for their turn, on a lazy chain too', async () => {
-    const node = new Sequencer('node-1').run((queued) => queued > 0)
+    let turns = 0
+    const node = new Sequencer('node-1').run((queued) => queued > 0 && ++turns % 5 === 0)
     const { port } = await proxyOf([node], { isLazy: true })
     const sent = post(port, 2, 2.5 * mib, true)
     await sleep(300)
@@ -77,7 +78,8 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   })
 
   test('two proxies share a portion, and take turns with requests above their share', async () => {
-    const node = new Sequencer('node-1').run()
+    let turns = 0
+    const node = new Sequencer('node-1').run(() => ++turns % 4 === 0)
     const ports = await Promise.all(
       [0, 1].map(async (place) => (await proxyOf([node], { proxies: 2, place })).port),
     )
