@@ -42,15 +42,17 @@ test('each second of the window shows its predicted end, beside the budget', () 
   forecast.entered(view('window.stop'), window)
   second()
   expect(told.at(-1)).toBe('downtime budget: 1.0 s of 6.5 s used; first cluster block predicted at 5.0 s')
-  // This part is two seconds late, so the end moves too, and no longer fits.
+  // This part is two seconds late, so the end moves too. The budget counts only up to the decision, which still fits.
   second()
   second()
+  expect(told.at(-1)).toBe('downtime budget: 3.0 s of 6.5 s used; first cluster block predicted at 7.0 s')
+  for (const _ of [4, 5, 6]) second()
   expect(told.at(-1)).toBe(
-    'downtime budget: 3.0 s of 6.5 s used; first cluster block predicted at 7.0 s, too late: the run goes back by itself when the budget is used up',
+    'downtime budget: 6.0 s of 6.5 s used; first cluster block predicted at 10.0 s, too late: at this pace the run goes back by itself',
   )
   forecast.entered(view('commit.start'), window)
   second()
-  expect(told.at(-1)).toBe('downtime budget: 4.0 s of 6.5 s used; first cluster block predicted at 6.0 s')
+  expect(told.at(-1)).toBe('downtime budget: 7.0 s of 6.5 s used; first cluster block predicted at 9.0 s')
   forecast.entered(view('commit.rest'), window)
   const before = told.length
   second()

@@ -1,6 +1,7 @@
 import { type WindowPart, windowPartNames } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { PredictedPart } from '../../step-kit/window-figures.ts'
+import { isBudgeted } from '../../steps/migrate/cutover/startable.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { seconds, withReplayLeft } from '../../steps/migrate/gates/prediction.ts'
 import type { Clock } from '../clock.ts'
@@ -76,10 +77,9 @@ export class Forecast {
     const end = predictedEnd(parts, spends, this.#enteredMs, nowMs)
     const beganMs = deadlineMs - budgetMs
     const committed = view.tags.has('irreversible')
+    const decision = predictedEnd(parts.filter(isBudgeted), spends, this.#enteredMs, nowMs)
     const over =
-      !committed && end > deadlineMs
-        ? ', too late: the run goes back by itself when the budget is used up'
-        : ''
+      !committed && decision > deadlineMs ? ', too late: at this pace the run goes back by itself' : ''
     // The budget begins with the preparations for the stop.
     const early = view.tags.has('chain-stopped') ? '' : ' to prepare the stop, and the chain is not down yet'
     return `downtime budget: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)} used${early}; first cluster block predicted at ${seconds(end - beganMs)}${over}`

@@ -7,11 +7,12 @@ import { guardDrift, guardIfPossible, handOver } from '../../host/guard/member-g
 import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
 import { orNull, runOk, stuck, whyIn } from '../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step-kit/step.ts'
-import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
+import { holdInWords } from '../../traffic/intake.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { mustPassFences } from './namespaces.ts'
-import { holdNewImages, rebootWithNew, restartWith, stoppingOf } from './new-files.ts'
+import { holdNewImages, rebootWithNew, restartWith } from './new-files.ts'
 import { hasRebooted } from './reboot.ts'
+import { whileStartable } from './startable.ts'
 
 export const restartNode: Step<'restartNode', RestartFacts> = {
   name: 'restartNode',
@@ -41,7 +42,8 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     if ((binary ?? image) !== undefined && (await guardDrift(context, host)) !== null)
       await guardIfPossible(context, host)
     const successor = await successorOf(context, host)
-    return withoutIntake(context, stoppingOf(context, [host]), async () => {
+    return whileStartable(context, [host], async (confirmDa) => {
+      await confirmDa()
       const askedAtMs = context.now()
       if (successor !== undefined) {
         await runOk(context, host, handOver(host.spec, successor.spec))

@@ -44,6 +44,7 @@ import { restartMemberClient, seeMemberClient } from './clients.ts'
 import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
 import { mustPassFences } from './namespaces.ts'
 import { holdNewImages, putInPlace, stoppingOf } from './new-files.ts'
+import { whileStartable } from './startable.ts'
 import { needsLiveTest } from './test-guard.ts'
 import { refusing } from './verify-rejoin.ts'
 
@@ -88,7 +89,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
     await refuseChanged(context, context.nodes, 'the same command')
   },
   apply: (context) =>
-    withoutIntake(context, stoppingOf(context, context.nodes), async () => {
+    whileStartable(context, context.nodes, async (confirmDa) => {
       await mustPassFences(context, context.nodes)
       await onEach(context.nodes, (host) => holdNewImages(context, host))
       const seen = await probeMembers(context, context.nodes)
@@ -98,6 +99,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
           'not every member runs, so evha cannot stop them at one height',
           'type the command again when all members are healthy',
         )
+      await confirmDa()
       await onEach(context.nodes, (host) =>
         runOk(
           context,

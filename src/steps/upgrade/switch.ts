@@ -1,5 +1,6 @@
 import { duration } from '../../base/time-words.ts'
 import { prepareMarks, renewMarks } from '../../chain/da/marks.ts'
+import { refuseSilentDa, whileDaAnswers } from '../../chain/da/needed-to-start.ts'
 import { heightOf } from '../../chain/head.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { refuseChanged } from '../../check/preflight/starts/changes.ts'
@@ -11,6 +12,7 @@ import { clientStartMaxMs, lastErrorOf } from '../../evm/upgrade/restart-client.
 import { binaryOn } from '../../host/binary.ts'
 import { holdImages } from '../../host/container/image.ts'
 import { fileExists } from '../../host/files/swap.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
 import { refuseBlocked } from '../../step-kit/finding.ts'
 import { runOk, stuck, until } from '../../step-kit/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step-kit/step.ts'
@@ -77,9 +79,12 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     const held = pace.lazyIntervalMs === undefined ? ['switching', 'trying', 'returning'] : ['switching']
     const { image, clients } = fact(context, 'installVersion')
     await holdImages(context, source, [image?.pinned, clients?.[source.spec.name]?.newImage?.image])
+    const starters = { hosts: [source], routeOf: configOn }
+    await refuseSilentDa(context, starters)
     await installSwitch(context)
     await prepareMarks(context, source, lostMarksMs)
-    const switchOver = async () => {
+    const switchOver = async (confirmDa: () => Promise<void>) => {
+      await confirmDa()
       const height = await heightOf(context, source)
       if (height === null)
         throw stuck(`${source.spec.name}: its node does not answer, so evha has not restarted it`)
@@ -92,7 +97,9 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
         },
       })
     }
-    await withoutIntake(context, stopping, switchOver)
+    await whileDaAnswers(context, starters, (confirm) =>
+      withoutIntake(context, stopping, () => switchOver(confirm)),
+    )
     return {}
   },
   verify: async (context) =>

@@ -1,5 +1,6 @@
 import { pauseSubmissions } from '../../../chain/da/before-stop.ts'
 import { prepareMarks, renewMarks } from '../../../chain/da/marks.ts'
+import { refuseSilentDa } from '../../../chain/da/needed-to-start.ts'
 import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
 import { armDeadMan, extendDeadline, fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
 import {
@@ -13,6 +14,7 @@ import { contradiction, onEach, runCommand, runOk, stuck, until } from '../../..
 import { done, notYet } from '../../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { watchScript } from './dead-man.ts'
+import { firstMembers } from './startable.ts'
 
 /** Opens the window: from here on the hosts go back to the single sequencer by themselves if this workstation falls silent. */
 export const arm: MigrationStep<'arm'> = {
@@ -24,6 +26,7 @@ export const arm: MigrationStep<'arm'> = {
     `arm the dead-man switches on ${nodes.length} nodes: after ${runbook.window.deadManSeconds} s without a heartbeat from this workstation, the hosts start the old sequencer again`,
   ],
   apply: async (context) => {
+    await refuseSilentDa(context, firstMembers(context))
     const daPause = await pauseDaSubmissions(context)
     await setStartHeights(context)
     await openDecision(context)

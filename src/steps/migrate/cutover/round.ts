@@ -48,11 +48,15 @@ export async function measureAll(context: MigrationContext): Promise<number> {
   })
 }
 
-export function refuseSpentBudget({ windowDeadlineMs }: MigrationContext, nowMs: number): void {
-  if (windowDeadlineMs === null || nowMs < windowDeadlineMs) return
+export function refuseSpentBudget(
+  { windowDeadlineMs }: MigrationContext,
+  atMs: number,
+  message = 'the downtime budget is used up',
+): void {
+  if (windowDeadlineMs === null || atMs < windowDeadlineMs) return
   throw new EvhaError({
     kind: 'budget',
-    message: 'the downtime budget is used up',
+    message,
     changedAnything: 'no',
     retryable: false,
     hint: 'the run goes back to the single sequencer; `evha resume --budget SECONDS` tries again with a higher budget',

@@ -1,5 +1,6 @@
 import { lastProduced } from '../../../chain/blocks.ts'
 import { marksPath } from '../../../chain/da/marks.ts'
+import { whileDaAnswers } from '../../../chain/da/needed-to-start.ts'
 import { heightQuestion } from '../../../chain/offline-height.ts'
 import { queuedTransactions, type Survey, surveyStore } from '../../../chain/queue.ts'
 import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
@@ -14,6 +15,7 @@ import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { listAhead, listAll } from './copy/listed-ahead.ts'
 import { handed } from './handovers.ts'
 import { holdUsers, holdUsersAndNoteHead } from './hold-users.ts'
+import { firstMembers, refuseLateStop } from './startable.ts'
 import { storeLockDir } from './store-lock.ts'
 import { tryTheFence } from './try-the-fence.ts'
 import { verifyStop } from './verify-stop.ts'
@@ -29,10 +31,12 @@ export const stopSource: MigrationStep<'stopSource'> = {
   ],
   apply: async (context) => {
     const ahead = await workAheadOfStop(context)
-    const [noted, asksAlways] = await Promise.all([
-      holdUsersAndNoteHead(context, ahead.survey),
-      mustAskStore(context),
-    ])
+    const [noted, asksAlways] = await whileDaAnswers(context, firstMembers(context), async (confirmDa) => {
+      const ready = await Promise.all([holdUsersAndNoteHead(context, ahead.survey), mustAskStore(context)])
+      await confirmDa()
+      return ready
+    })
+    refuseLateStop(context)
     await stopAndLock(context, asksAlways)
     beginWorkOfLaterSteps(context, ahead)
     return noted === null ? {} : { noted }

@@ -1,3 +1,4 @@
+import { runbookRoute, whileDaAnswers } from '../../../chain/da/needed-to-start.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { offlineHeight } from '../../../chain/offline-height.ts'
 import { deadManWasFirst, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
@@ -40,8 +41,14 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
   apply: async (context) => {
     const staying = hostsThat(context, 'stays')
     const key = fencingToken(context)
-    await withoutIntake(context, { who: staying, pace: fact(context, 'check'), until: 'empty' }, () =>
-      stopAll(context, staying),
+    const pace = fact(context, 'check')
+    const starters = { hosts: staying, routeOf: runbookRoute, answerMs: pace.daAnswerMs }
+    await whileDaAnswers(context, starters, (confirmDa) =>
+      withoutIntake(context, { who: staying, pace, until: 'empty' }, async () => {
+        await freshBlock(context, staying)
+        await confirmDa()
+        await stopAll(context, staying)
+      }),
     )
     const [stores, logs] = await Promise.all([
       onEach(staying, (host) => offlineHeight(context, host)),
@@ -96,7 +103,6 @@ async function lastLogged(context: ReplaceContext, host: Host): Promise<number> 
 
 async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promise<void> {
   const key = fencingToken(context)
-  await freshBlock(context, staying)
   await onEach(staying, ({ spec, remote }) =>
     runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
   )

@@ -1,0 +1,30 @@
+// What must hold right before the stop. Otherwise the run goes back without a downtime.
+
+import { type WindowPart, windowPartNames } from '../../../base/names.ts'
+import { runbookRoute, type Starters } from '../../../chain/da/needed-to-start.ts'
+import type { MigrationContext } from '../facts.ts'
+import { sumP50 } from '../gates/prediction.ts'
+import { refuseSpentBudget } from './round.ts'
+
+/** The members of the first majority. The others join a chain that makes blocks. */
+export const firstMembers = ({ source, peers, quorum, facts }: MigrationContext): Starters => ({
+  hosts: [source, ...peers.slice(0, quorum - 1)],
+  routeOf: (context, host) => runbookRoute(context, host, source),
+  answerMs: facts.weighCutover?.daAnswerMs,
+})
+
+/** The budget counts up to the decision. */
+export const isBudgeted = ({ name }: { readonly name: WindowPart }): boolean =>
+  windowPartNames.indexOf(name) <= windowPartNames.indexOf('decision')
+
+/** Slow preparations may have left too little of the budget for the rest. */
+export function refuseLateStop(context: MigrationContext): void {
+  const ahead = (context.facts.weighCutover?.parts ?? []).filter(
+    (part) => isBudgeted(part) && part.name !== 'block',
+  )
+  refuseSpentBudget(
+    context,
+    context.now() + sumP50(ahead),
+    'too little of the downtime budget is left, so evha has not stopped the chain',
+  )
+}
