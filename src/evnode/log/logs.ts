@@ -69,6 +69,9 @@ const whole = (text: string | undefined) => {
 /** The message when Raft starts from an existing directory. */
 export const raftStartedText = 'raft node started with existing local state'
 
+/** The message after which a single sequencer that stops only waits for DA. */
+export const idleText = 'reaper stopped'
+
 /** Messages with the same meaning in every context. */
 const meanings: Readonly<Record<string, Reader>> = {
   'produced block': ({ fields }) => {

@@ -123,11 +123,12 @@ function answerIn<T>(
   return { kind: 'ok', value }
 }
 
+export const missingText = 'datastore: key not found'
+
 /** For a missing block the node answers HTTP 500 `internal` with the store's message (node.md: RPC). */
 function refusal(status: number, parsed: Json | undefined, body: string): Answer<never> | Missing {
   const said = typeof parsed?.['message'] === 'string' ? parsed['message'] : body.slice(0, 200)
-  if (parsed?.['code'] === 'not_found' || said.includes('datastore: key not found'))
-    return { kind: 'missing' }
+  if (parsed?.['code'] === 'not_found' || said.includes(missingText)) return { kind: 'missing' }
   return { kind: 'refused', status, message: said }
 }
 

@@ -13,7 +13,7 @@ import { locally, nodeIn, scratch } from '../locally.ts'
 
 /** The unit stops until somebody waits for it or kills it. A node that is not killed closes its store. */
 const systemctl = (dir: string, store: string) => `case $1 in
-  kill) echo signal > ${dir}/result ;;
+  kill) date +%s%N > ${dir}/killed; echo signal > ${dir}/result ;;
   stop) [ -e ${dir}/result ] || { echo success > ${dir}/result; rm -f ${store}/LOCK; } ;;
   show)
     state=deactivating result=success
@@ -56,6 +56,8 @@ function host(...logged: string[]) {
     leaveMarks: () => writeFileSync(how.marks, `${btoa('the marks')}\n${btoa('later ones')}\n`),
     record: () => parseStopRecord(parts(run(inspectStopped(spec, 'abcd', 1, '').argv), 4)[2] ?? ''),
     wasKilled: () => readFileSync(`${dir}/result`, 'utf8') === 'signal\n',
+    dir,
+    shim,
     asked: () => readFileSync(`${dir}/asked`, 'utf8'),
   }
 }
@@ -69,6 +71,24 @@ test('a node that only waits for DA is killed, and its store is opened with the 
   expect(asked()).toBe('asked the marks\n')
   expect(record()).toMatchObject({ storeSaid: 'current height 42' })
   expect(existsSync(`${store}/00002.mem`)).toBe(false)
+})
+
+test('the kill waits 50 ms after the node is seen idle, even when it has been watched for longer than its limit', () => {
+  const { dir, shim, stop, leaveMarks } = host()
+  // This clock passes 5 ms at each reading, so the speed of the machine does not count.
+  writeFileSync(`${dir}/ms`, '1000000\n')
+  const passes = (ms: number) => `read -r ms < ${dir}/ms; echo $((ms + ${ms})) > ${dir}/ms`
+  shim('date', `${passes(5)}; echo \${ms}000000`)
+  shim(
+    'journalctl',
+    `[ -e ${dir}/idle ] || { ${passes(2_000)}; cp ${dir}/ms ${dir}/idle; }; echo 'reaper stopped'`,
+  )
+  leaveMarks()
+  stop()
+  const numberIn = (file: string) => Number(readFileSync(`${dir}/${file}`, 'utf8'))
+  const marginMs = numberIn('killed') / 1e6 - numberIn('idle')
+  expect(marginMs).toBeGreaterThanOrEqual(50)
+  expect(marginMs).toBeLessThan(70)
 })
 
 test('a node that closes its store is not killed, and keeps its own marks', () => {
