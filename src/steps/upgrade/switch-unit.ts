@@ -72,6 +72,21 @@ function fitMemtableText(context: UpgradeContext): string {
   return `${fits} || { stop_node; ${quoteAll(heightQuestion(context, spec, 'outgrown'))}; }`
 }
 
+/** Stand for the two numbers that only the program on the host knows. */
+const [knownMark, waitMark] = [-1, -2]
+
+function fitClientText(context: UpgradeContext): string {
+  const { source } = context
+  const [fit] = rewindClient(context, source, afterStop(context, source, knownMark), waitMark)
+  const variables = new Map([
+    [`${knownMark}`, '"$known"'],
+    [`${waitMark}`, '"$clientWait"'],
+  ])
+  return fit === undefined
+    ? ':'
+    : `stop_node\n${fit.argv.map((word) => variables.get(word) ?? quoteAll([word])).join(' ')}`
+}
+
 function switchProgram(context: UpgradeContext): string {
   const { spec } = context.source
   const client = restartOf(context, context.source)
@@ -88,12 +103,6 @@ function switchProgram(context: UpgradeContext): string {
     )
   const installFunction = (files: 'new' | 'old') =>
     `install_${files}() {\n${restoreCommandLine({ whileRunning: true }, swapFiles('', spec, switchedFiles(context), files, 'stay'))}${andRemoveContainer}\n}`
-  const [fitClient] = rewindClient(
-    context,
-    context.source,
-    afterStop(context, context.source),
-    clientBootSeconds,
-  )
   const programArguments = [
     switchPaths(context).state,
     spec.unit,
@@ -102,6 +111,7 @@ function switchProgram(context: UpgradeContext): string {
     blockWithinMs(context) / 1_000,
     marksPath(spec),
     lockDir(spec),
+    clientBootSeconds,
   ]
   return [
     `set -- ${quoteAll(programArguments.map(String))}`,
@@ -109,7 +119,7 @@ function switchProgram(context: UpgradeContext): string {
     installFunction('old'),
     `restore_files() {\n${restoreCommandLine({})}\n}`,
     `restart_client() {\n${fitMemtableText(context)}\n${client === null ? ':' : `end_node ${quoteAll(restartClientWords(client))}`}\n}`,
-    `fit_client() {\n${fitClient === undefined ? ':' : `stop_node\n${quoteAll(fitClient.argv)}`}\n}`,
+    `fit_client() {\n${fitClientText(context)}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')
 }

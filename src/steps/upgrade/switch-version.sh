@@ -4,9 +4,10 @@
 # $state has the stage, a height before the restart, one after it, and the last invocation of the new version.
 # evha puts five functions before this code: install_new, install_old, restore_files, which sets edited files aside,
 # and two for an execution client. If that changes, restart_client stops the node, and fails unless the client answers again.
-# fit_client stops the node, and takes a block out of the client that the store lacks.
+# fit_client stops the node, and takes a block out of the client that the store lacks. It comes before each start.
+# It opens the store only if the client is above $known, and waits up to $clientWait seconds for the client.
 # shellcheck disable=SC2034,SC2154 # guard-node.sh reads the address and sets $stored.
-state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5 marks=$6 store=$7
+state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5 marks=$6 store=$7 clientWait=$8
 . atomic-write.sh
 . unit-control.sh
 . end-sequencer.sh
@@ -61,8 +62,25 @@ makes_block() {
   return 1
 }
 
+start_new() {
+  local known=0 clientWait=$clientWait
+  install_new || return
+  # A node that runs has a client, and its store keeps that block.
+  if ask_height; then known=$stored clientWait=0; fi
+  restart_client || return
+  # A client that does not answer may still fit, so the node gets its try.
+  fit_client
+  end_node systemctl restart "$unit"
+}
+
+known=0
+if [ "$stage" = trying ]; then
+  # After a power cut systemd has started the node beside a client that may have more blocks.
+  fit_client
+  start_unit "$unit"
+fi
 if [ "$stage" = switching ]; then
-  if install_new && restart_client && end_node systemctl restart "$unit"; then enter trying; else enter returning; fi
+  if start_new; then enter trying; else enter returning; fi
 fi
 if [ "$stage" = trying ]; then
   if makes_block; then enter new; else enter returning; fi
@@ -76,6 +94,7 @@ if [ "$stage" = returning ]; then
   enter restored
 fi
 if [ "$stage" = restored ]; then
+  [ "$(about ActiveState)" = active ] || fit_client
   # The unit may have no Restart= of its own. This program's unit tries again.
   start_unit "$unit" && makes_block && enter old
 fi
