@@ -10,6 +10,8 @@ const differences = {
   /** As another application, it finds no block in the store. */
   blind: () =>
     `rollback*) echo "Error: current height 0 is already less than or equal to rollback height $5"; exit 1 ;;`,
+  /** Has other words for the refusal that names a store's height. */
+  rewords: (usual: string) => `rollback*) ${usual} "$@" 2>&1 | sed 's/is already/was already/'; exit 1 ;;`,
   /** Leaves a store that the old version cannot read. */
   converts: (usual: string) =>
     `rollback*) ${usual} "$@"; find "$3/data" -type f -exec truncate -s 0 {} +; exit 1 ;;`,

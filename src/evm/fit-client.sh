@@ -11,6 +11,7 @@ export LC_ALL=C
 declare -A setting=([evm.engine-url]=$url [evm.jwt-secret-file]=$secret)
 pid=$$ answer=''
 . guard-rewind.sh
+. node-sentences.sh
 
 give_up() { echo "$1: ${answer:0:300}" | tr '\n' ' ' >&2; exit 1; }
 is_noted() { grep -qsx "$1 $hash" "$notes"; }
@@ -42,7 +43,7 @@ find_fitting() {
 
 # Opening a store takes time, so it is asked only if the client may be ahead. A running node holds its lock, and keeps its client.
 if (($# > 0)) && read_head && ((top > own)); then
-  [[ $("$@" 2>&1) =~ current\ height\ ([0-9]{1,18})\ is\ already ]] || exit 0
+  [[ $("$@" 2>&1) =~ $saysHeight ]] || exit 0
   own=${BASH_REMATCH[1]} target=${BASH_REMATCH[1]}
 fi
 

@@ -60,5 +60,7 @@ export type StopTrial =
       /** The opening of its store afterwards. The window needs that only for a node that does not close its store. */
       readonly openMs: number
       readonly closesItself: boolean
+      /** It does not log that it only waits for DA, so evha cannot end that wait. `stopMs` is then the node's own limit. */
+      readonly waitsUnseen?: true
     }
   | { readonly untried: string }

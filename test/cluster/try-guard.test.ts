@@ -14,7 +14,10 @@ User=ev-node
 ExecStart=/usr/local/bin/testapp start --home /var/lib/ev-node --solo-sequencer --evnode.signer.passphrase_file /etc/secret \\
   --evnode.signer.signer_type kms --evnode.da.address http://da.example:7980 --evnode.da.auth_token token-of-da`
 
-const held = 'verdict held\nwhy \n'
+const ofRollback = `running Error: Cannot acquire directory lock on "/data"
+stopped Error: current height 4 is already less than or equal to rollback height 18446744073709551615\n`
+const held = `${ofRollback}verdict held\nwhy \n`
+const reworded = `lacks syncer started\n${held}`
 const leaked = 'verdict leaked\nwhy it passes\nlog produced block\n'
 const crashed = 'verdict unknown\nwhy it exited\nlog Error: unknown flag\nlog Usage:\nlog   testapp start\n'
 
@@ -64,6 +67,13 @@ test.each([
     crashed,
     /the present build runs: it exited\. Its last lines: Error: unknown flag$/,
   ],
+  ['rewords a line of its log', reworded, /does not say "syncer started"\. .* evha has stopped no member/],
+  [
+    'rewords the end of the refusal of `rollback`',
+    held.replace('less', 'lower'),
+    /does not say "is already less/,
+  ],
+  ['rewords the refusal of a locked store', held.replace('acquire', 'take'), /does not say "Cannot acquire/],
   ['gives no result', '', /the present build runs: the test had no result/],
 ])('a build that %s is refused, and stays unproved', async (_name, answer, says) => {
   const { context, host, records } = memberWith(answer)
@@ -81,6 +91,12 @@ test('an application that runs on no throwaway cluster is left to the live test'
     false,
   ])
   expect([await records(), await needsLiveTest(context, host)]).toEqual([[], true])
+})
+
+test('a sentence that the present build lacks too holds up no upgrade', async () => {
+  const { context, host, records } = memberWith(reworded, reworded)
+  expect(await tryGuardOnNewBuild(context, host)).toBe(true)
+  expect(await records()).toContain('new')
 })
 
 test('a present build that passes the filter is refused too', async () => {

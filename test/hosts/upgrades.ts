@@ -109,6 +109,10 @@ export function upgradeStages(stage: Stage<Hosts>): void {
     )
   })
 
+  stage('a build that rewords a sentence of the guard stops no member', (hosts) =>
+    isRefused(hosts, inFrontOf(hosts, 'rewords', usual), /does not say "current height N is already"/),
+  )
+
   stage("the manual's way back leads to the old build", async (hosts) => {
     const file = process.env['EVHA_NODE_BIN'] || fileWith(hosts, 'old', hosts.file('node-1', usual) ?? '')
     const gate = await changesBuild(

@@ -2,7 +2,7 @@ import { proposerAddressOf } from '../../src/evnode/signer.ts'
 import { heightOf } from './chain.ts'
 import { junk } from './node.ts'
 import type { Waits } from './shell/soon.ts'
-import { isThrowawayHome } from './throwaway-node.ts'
+import { isThrowawayHome, rewordsItsStop } from './throwaway-node.ts'
 import type { Call } from './tools/call.ts'
 
 /** The node's binary, run by hand: `version`, `init`, and the rollback that only reports a height. */
@@ -50,7 +50,11 @@ export function* nodeProgram({ host, io }: Call, args: readonly string[]): Waits
   }
 
   function askThrowaway(): number {
-    if (args.at(-1) === '1') return 0
+    if (args.at(-1) === '1') {
+      if (!host.files.read(host.spec.binary)?.includes(rewordsItsStop)) return 0
+      io.err.write('cannot roll back below the finalized height\n')
+      return 1
+    }
     return refuse(Number(host.files.read(`${home}/data/testapp/height`)))
   }
 

@@ -2,8 +2,11 @@ import { homeOfStart } from '../../src/evnode/unit/unit.ts'
 import type { SimHost } from './host.ts'
 import type { Running, Spawn } from './programs.ts'
 
-/** A binary with this text waits for DA at its stop, as v1.5.0 does. No simulated store takes marks from evha. */
+/** A binary with this text waits for DA at its stop, as v1.5.0 does. Its store takes no marks from evha. */
 export const waitsForDa = 'waits for DA'
+
+/** A binary with this text has other words for `reaper stopped`, and its store takes marks. */
+export const rewordsItsStop = 'rewords its stop'
 
 export const isThrowawayHome = (home: string): boolean => home.endsWith('/evha-trial/key')
 
@@ -26,8 +29,11 @@ export class ThrowawayNode implements Running {
   term(): void {
     if (this.#isStopping) return
     this.#isStopping = true
-    const waits = this.#host.files.read(this.#spawn.argv[0] ?? '')?.includes(waitsForDa) === true
+    const build = this.#host.files.read(this.#spawn.argv[0] ?? '') ?? ''
+    const waits = build.includes(waitsForDa)
     this.#host.in(waits ? 10_000 : 100, () => {
+      // So late that no stop of a good build is ended by a kill.
+      if (!build.includes(rewordsItsStop)) this.#log('{"level":"info","message":"reaper stopped"}')
       this.#log(
         waits
           ? 'Error: shutdown timeout exceeded'

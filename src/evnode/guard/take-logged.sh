@@ -5,11 +5,12 @@ raftDir=$1 raftHost=$2 raftPort=$3 rpcHost=$4 rpcPort=$5 goal=$6 unit=$7
 . guard-node.sh
 . guard-raft-log.sh
 . guard-raft-port.sh
+. node-sentences.sh
 export LC_ALL=C
 # A node may wait 30 s for its peers (node.md: P2P wait), and loses what Raft delivers meanwhile.
 listens() {
   ((SECONDS - ${openedAt:=$SECONDS} > 35)) ||
-    grep -q 'syncer started' < <(journalctl -q -o cat "_SYSTEMD_INVOCATION_ID=$(systemctl show -p InvocationID --value -- "$unit")")
+    grep -q "$saysSyncing" < <(journalctl -q -o cat "_SYSTEMD_INVOCATION_ID=$(systemctl show -p InvocationID --value -- "$unit")")
 }
 reached=0 roseAt=0 step=0
 while ((SECONDS - roseAt < 50)); do

@@ -2,6 +2,7 @@
 # Tests whether the guard can hold a build back, on a throwaway cluster of three (docs/dev/decisions/0013). run-apart.sh starts it.
 # The filter, the reader of the Raft log and the judgement are the guard's own. The nodes' flags follow the parameters.
 # It prints `verdict held`, `verdict leaked` or `verdict unknown`; the last two with `why` and the node's last lines as `log`.
+# Before `held` it tries the node's sentences.
 # shellcheck disable=SC2034,SC2154,SC2317,SC2329 # The files of the guard share their variables, and call functions by name.
 engine=$1
 shift
@@ -12,6 +13,7 @@ unit=trial raftHost=127.0.0.1 rpcHost=127.0.0.1
 . guard-node.sh
 . guard-facts.sh
 . guard-decide.sh
+. try-sentences.sh
 flags=("$@") homes=$dir/homes peers=() blockWait=5 waitMax=60
 read -r -a asNode <<< "$asNode"
 declare -A pidOf
@@ -59,14 +61,14 @@ make_homes() {
     "$program" "$homes" > "$dir/1.log" 2>&1 || finish unknown "the node's init has failed"
 }
 
-# Raft's timeouts are long, so that only this script begins an election. Nothing listens at the address of DA.
+# Raft's timeouts are long, so that only this script begins an election. Nothing listens at the address of DA, whose user name makes a node poll.
 start_node() {
   local other others='' settings command=("${asNode[@]}" "$program" start --home "$homes/$node" "${flags[@]}")
   for other in 1 2 3; do ((other == node)) || others+=,trial-$other@$raftHost:500$other; done
   settings=(
     node.aggregator=true node.block_time=250ms node.lazy_block_interval=500ms node.max_pending_headers_and_data=0
     signer.signer_type=file "signer.signer_path=$homes/1/config" "signer.passphrase_file=$homes/passphrase"
-    da.address=http://127.0.0.1:1 da.namespace=evha-guard-trial log.format=json log.level=info
+    da.address=http://trial@127.0.0.1:1 da.namespace=evha-guard-trial log.format=json log.level=info
     "rpc.address=$rpcHost:$rpcPort" "p2p.listen_address=/ip4/127.0.0.1/tcp/767$node"
     raft.enable=true "raft.node_id=trial-$node" "raft.raft_addr=$sender" "raft.raft_dir=$raftDir" "raft.peers=${others#,}"
     raft.send_timeout=1s raft.heartbeat_timeout=10s raft.election_timeout=10s raft.leader_lease_timeout=10s
@@ -147,17 +149,20 @@ select_node 1
 elect
 for one in 2 3; do select_node "$one" && wait_until 'become a follower' is_follower; done
 # The nodes have no P2P peers, so a follower must listen before the first block (node.md: Raft log).
-for _ in {1..25}; do grep -q 'syncer started' "$dir/2.log" || sleep 0.2; done
+for one in 2 3; do select_node "$one" && for _ in {1..25}; do is_in_log "$saysSyncing" || sleep 0.2; done; done
 select_node 1
 prove_hold
 
 # ...or it follows first, as in a failover.
-select_node 2
-wait_until 'followed two blocks' has_block 2
+for one in 2 3; do select_node "$one" && wait_until 'followed two blocks' has_block 2; done
 select_node 1
 set_filter all 1
 sleep 0.3
-select_node 2
+# The last entry may have reached only one of them, and the other cannot win.
+for one in 2 3; do select_node "$one" && wait_until 'written its Raft log' has_log && lengths[one]=${lastEntry%% *}; done
+leader=$((lengths[3] > lengths[2] ? 3 : 2))
+select_node "$leader"
 elect
 prove_hold
+try_sentences 1 "$leader" $((5 - leader))
 finish held

@@ -3,7 +3,7 @@ import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { whyNot, withStoreSettings } from '../../chain/offline-height.ts'
 import { pointless } from '../../cluster/found.ts'
-import { type Build, tryStop } from '../../cluster/member/trial/stop.ts'
+import { type Build, tryStop, waitsUnseenInWords } from '../../cluster/member/trial/stop.ts'
 import { endTrials, scratchOf } from '../../cluster/member/trial/trial.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import { newBinary } from '../../cluster/member/version/swap.ts'
@@ -85,9 +85,11 @@ async function tryNewStop(context: UpgradeContext, present: StopTrial): Promise<
   const cure = again('a build that works, of a release that this evha knows')
   const getsMarks = 'closesItself' in present && !present.closesItself
   const seen = await tryStopOf(context, { binary: newBinary(context.source.spec).next, cure, getsMarks })
-  if ('untried' in seen && !context.dryRun)
+  const isSlower = 'waitsUnseen' in seen && !('waitsUnseen' in present)
+  const why = 'untried' in seen ? seen.untried : isSlower ? `it ${waitsUnseenInWords}` : ''
+  if (why !== '' && !context.dryRun)
     throw pointless(
-      `${name}: the new version fails where the present one works: ${seen.untried}; evha has stopped nothing`,
+      `${name}: the new version fails where the present one works: ${why}; evha has stopped nothing`,
       cure,
     )
 }

@@ -9,7 +9,7 @@ beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
 
 const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
-const route = { daAddress: 'http://da:7980', daSigningAddresses: [], daTimeoutMs: 60_000 }
+const route = { daAddress: 'http://da:7980', daAuthToken: undefined, daSigningAddresses: [], daTimeoutMs: 60_000 }
 const holdMs = 10_000
 
 /** How DA treats a question that is asked at this time. */
@@ -26,12 +26,12 @@ async function stop(da: Da, ofCurl: Answer = { exitCode: 7 }): Promise<number | 
     sleep,
     da: () => ({ tip: () => da(Date.now()) }),
   } as unknown as DaContext
-  const ended = whileDaAnswers(context, { hosts: [host], routeOf: async () => route }, async (confirm) => {
+  const ended = whileDaAnswers<number>(context, { hosts: [host], routeOf: async () => route }, async (confirm) => {
     await sleep(holdMs)
     const heldMs = Date.now()
     await confirm()
     return Date.now() - heldMs
-  }).catch((thrown: Error) => thrown.message)
+  }).catch((thrown: unknown) => String(thrown))
   await vi.advanceTimersByTimeAsync(60_000)
   return ended
 }

@@ -2,11 +2,12 @@ import { changes, script } from '../../../base/command.ts'
 import { blocked } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import { shellFile } from '../../../base/shell-files.ts'
+import { duration } from '../../../base/time-words.ts'
 import { lastProduced } from '../../../chain/blocks.ts'
 import { leaveMarks, marksPath, noMarks, versionForMarks } from '../../../chain/da/marks.ts'
 import { heightQuestion, whyNot } from '../../../chain/offline-height.ts'
 import { lastWordsIn } from '../../../evnode/log/last-words.ts'
-import { readLog } from '../../../evnode/log/logs.ts'
+import { idleText, readLog } from '../../../evnode/log/logs.ts'
 import { marksLog, marksLogName } from '../../../evnode/store/da-marks.ts'
 import { readOfflineHeight, refusedAsFinal, toFirstBlockArgv } from '../../../evnode/store/store.ts'
 import { stopTrialUnit } from '../../../evnode/unit/stop-trial.ts'
@@ -44,6 +45,9 @@ export interface Build {
 
 const blocksWithinMs = 30_000
 const stopWithinMs = 60_000
+/** A node gives up its wait for DA after this time (node.md: Stop). The trial's DA refuses at once, which ends that wait early. */
+const waitsForDaMs = 10_300
+const quickStopMs = 1_000
 /** A node that has not included its marked blocks after the first number of blocks may only be slow. */
 const blocksBeforeStop = [4, 40]
 
@@ -121,9 +125,15 @@ async function runTrial(
     )
   if (stored.height < logged)
     throw refusal(host, build, `made block ${logged}, but its store ends at ${stored.height}`, stopped.log)
-  const closesItself = events.some(({ kind }) => kind === 'halted')
+  const { stopMs, openMs } = stopped
+  const hasHalted = events.some(({ kind }) => kind === 'halted')
+  // The journal may not have the last lines of a quick stop yet.
+  const isSeen = stopped.log.includes(idleText) || (!hasHalted && stopMs < quickStopMs)
+  // With a slow DA, a node that evha cannot end does not come to close its store.
+  const closesItself = isSeen && hasHalted
   if ((!closesItself || build.getsMarks) && !tookMarks) return { lostMarks: stopped.log }
-  return { stopMs: stopped.stopMs, openMs: stopped.openMs, closesItself }
+  if (isSeen) return { stopMs, openMs, closesItself }
+  return { stopMs: Math.max(stopMs, waitsForDaMs), openMs, closesItself, waitsUnseen: true }
 }
 
 /** Says that DA has the first two blocks, which a node without DA can know from nowhere else. */
@@ -199,6 +209,13 @@ async function hasIncluded(context: TrialContext, node: Host): Promise<boolean> 
   return refusedAsFinal.test(stdout + stderr)
 }
 
-/** A gate says when the stop is unknown. */
-export const untriedStopRows = (seen: StopTrial | undefined) =>
-  seen !== undefined && 'untried' in seen ? [['stop not tried', seen.untried] as const] : []
+export const waitsUnseenInWords = `does not log "${idleText}", so evha cannot end its wait for DA at a stop`
+
+/** A gate says when the stop is unknown, or slow. */
+export function untriedStopRows(seen: StopTrial | undefined): (readonly [string, string])[] {
+  if (seen === undefined) return []
+  if ('untried' in seen) return [['stop not tried', seen.untried]]
+  return seen.waitsUnseen
+    ? [['slow stop', `this build ${waitsUnseenInWords}; that takes ${duration(seen.stopMs)}`]]
+    : []
+}

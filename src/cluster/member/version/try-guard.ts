@@ -5,6 +5,7 @@ import { shellProgram } from '../../../base/shell-files.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { lazyFlag } from '../../../evnode/config/throwaway.ts'
 import { drivesClient } from '../../../evnode/execution.ts'
+import { readOfflineHeight } from '../../../evnode/store/store.ts'
 import { rehearsable } from '../../../evnode/unit/rehearsed.ts'
 import { containerDir } from '../../../host/container/compose-file.ts'
 import { memberContainer } from '../../../host/container/launcher.ts'
@@ -29,11 +30,13 @@ interface Trial {
   readonly sha256: string
   /** For any verdict but `held`: the reason, and the node's last lines. */
   readonly why: string
+  /** For `held`: the sentences of the node that did not come. */
+  readonly lacks: readonly string[]
 }
 
 /**
  * Tests the build that a restart has staged on this host; `image` is the pinned name of `--image`. Throws EvhaError (blocked) unless the
- * guard holds it. Returns false for an application that runs on no throwaway cluster, as the present build then shows.
+ * guard holds it, and it has each sentence that the present build has. Returns false for an application that runs on no throwaway cluster, as the present build then shows.
  */
 export async function tryGuardOnNewBuild(
   context: NodesContext,
@@ -42,10 +45,19 @@ export async function tryGuardOnNewBuild(
 ): Promise<boolean> {
   const { spec } = host
   const files = await readNodeFiles(context, host)
-  const { verdict, why } = await tryBuild(context, host, files, stagedBuild(spec, files.unit, image))
-  if (verdict === 'held') return true
+  const { verdict, why, lacks, sha256 } = await tryBuild(
+    context,
+    host,
+    files,
+    stagedBuild(spec, files.unit, image),
+  )
+  if (verdict === 'held') {
+    if (lacks.length > 0) await refuseReworded(context, host, files, lacks)
+    if (!context.dryRun) await recordProved(context, sha256)
+    return true
+  }
   if (verdict === 'leaked') throw leaks(spec, 'new', why, again('another build'))
-  const present = await tryBuild(context, host, files, presentBuild(spec, files.unit))
+  const present = await tryPresent(context, host, files)
   if (present.verdict === 'unknown') return isUntestable(context, spec, present.why)
   throw pointless(
     `${spec.name}: the new build fails on a throwaway cluster, on which the present build runs: ${why}`,
@@ -53,11 +65,38 @@ export async function tryGuardOnNewBuild(
   )
 }
 
+/** An application of the operator's own may never have had a sentence, and must still get its upgrades. */
+async function refuseReworded(
+  context: NodesContext,
+  host: Host,
+  files: NodeFiles,
+  lacks: readonly string[],
+): Promise<void> {
+  const { name } = host.spec
+  const present = await tryPresent(context, host, files)
+  const lost = lacks.filter((sentence) => !present.lacks.includes(sentence))
+  if (lost.length === 0) return tellLacks(context, host.spec, lacks)
+  throw pointless(
+    `${name}: on a throwaway cluster the new build does not say ${quoted(lost)}. The guard and \`evha recover\` rely on those words, so evha has stopped no member`,
+    `${again('a release that this evha knows')}, or use a newer evha. If the host was overloaded, \`evha resume\` repeats the test`,
+  )
+}
+
+const quoted = (sentences: readonly string[]) => sentences.map((one) => `"${one}"`).join(', ')
+
+function tellLacks(context: NodesContext, { name }: NodeSpec, lacks: readonly string[]): void {
+  if (lacks.length > 0)
+    context.tell(
+      `${name}: the present build does not say ${quoted(lacks)}, on which the guard or \`evha recover\` relies`,
+    )
+}
+
 /** The same for the build that the member runs. */
 export async function tryGuardOnPresentBuild(context: NodesContext, host: Host): Promise<boolean> {
   const { spec } = host
   const files = await readNodeFiles(context, host)
-  const { verdict, why } = await tryBuild(context, host, files, presentBuild(spec, files.unit))
+  const { verdict, why, lacks } = await tryPresent(context, host, files)
+  tellLacks(context, spec, lacks)
   if (verdict === 'leaked')
     throw leaks(spec, 'present', why, again('--binary FILE or --image NAME of another build'))
   return verdict === 'held' || isUntestable(context, spec, why)
@@ -74,7 +113,13 @@ function isUntestable(context: NodesContext, { name }: NodeSpec, why: string): f
   return false
 }
 
-/** Records a build that was held. */
+/** Records the build if it was held. */
+async function tryPresent(context: NodesContext, host: Host, files: NodeFiles): Promise<Trial> {
+  const trial = await tryBuild(context, host, files, presentBuild(host.spec, files.unit))
+  if (trial.verdict === 'held' && !context.dryRun) await recordProved(context, trial.sha256)
+  return trial
+}
+
 async function tryBuild(
   context: NodesContext,
   host: Host,
@@ -83,10 +128,7 @@ async function tryBuild(
 ): Promise<Trial> {
   context.tell(`${host.spec.name}: testing the guard on a throwaway cluster; the chain runs on`, 'detail')
   const { stdout, stderr } = await runCommand(context, host, trialCommand(host.spec, files, build))
-  if (context.dryRun) return { verdict: 'held', sha256: '', why: '' }
-  const trial = readTrial(stdout, stderr)
-  if (trial.verdict === 'held') await recordProved(context, trial.sha256)
-  return trial
+  return context.dryRun ? { verdict: 'held', sha256: '', why: '', lacks: [] } : readTrial(stdout, stderr)
 }
 
 /** The nodes get the unit's plain flags and the chain's way to begin a block. They get no key, file or address of the member. */
@@ -128,5 +170,17 @@ function readTrial(stdout: string, stderr: string): Trial {
     verdict: said === 'held' || said === 'leaked' ? said : 'unknown',
     sha256: value('build'),
     why: lines.length === 0 ? why : `${why}. Its last lines: ${lines.join(' | ')}`,
+    lacks: said === 'held' ? lacksIn(stdout) : [],
   }
+}
+
+/** The script has judged what the guard reads. evha's own reader judges the answers of `rollback`. */
+function lacksIn(stdout: string): string[] {
+  const lines = everyLabelled(stdout)
+  const kindOf = (label: string) => readOfflineHeight(lines(label).join('\n')).kind
+  return [
+    ...lines('lacks'),
+    ...(kindOf('running') === 'locked' ? [] : ['Cannot acquire directory lock']),
+    ...(kindOf('stopped') === 'height' ? [] : ['is already less than or equal to rollback height']),
+  ]
 }
