@@ -1,4 +1,4 @@
-import { runbookRoute, type Starters, whileDaAnswers } from '../../chain/da/needed-to-start.ts'
+import { runbookRoute, type Starters, whileDaAnswers } from '../../chain/needs-da.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import type { Host, StepContext } from '../../step-kit/step.ts'
 import { withoutIntake } from '../../traffic/intake.ts'

@@ -1,7 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { prepareMarks, renewMarks } from '../../chain/da/marks.ts'
-import { refuseSilentDa, whileDaAnswers } from '../../chain/da/needed-to-start.ts'
 import { heightOf } from '../../chain/head.ts'
+import { refuseSilentDa, whileDaAnswers } from '../../chain/needs-da.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { refuseChanged } from '../../check/preflight/starts/changes.ts'
 import { refusingLoops } from '../../cluster/crash-loop.ts'

@@ -1,7 +1,7 @@
 import { pauseSubmissions } from '../../../chain/da/before-stop.ts'
 import { prepareMarks, renewMarks } from '../../../chain/da/marks.ts'
-import { refuseSilentDa } from '../../../chain/da/needed-to-start.ts'
 import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
+import { refuseSilentDa } from '../../../chain/needs-da.ts'
 import { armDeadMan, extendDeadline, fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
 import {
   changeDecision,

@@ -1,7 +1,7 @@
 // What must hold right before the stop. Otherwise the run goes back without a downtime.
 
 import { type WindowPart, windowPartNames } from '../../../base/names.ts'
-import { runbookRoute, type Starters } from '../../../chain/da/needed-to-start.ts'
+import { runbookRoute, type Starters } from '../../../chain/needs-da.ts'
 import type { MigrationContext } from '../facts.ts'
 import { sumP50 } from '../gates/prediction.ts'
 import { refuseSpentBudget } from './round.ts'

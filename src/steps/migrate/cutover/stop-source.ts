@@ -1,6 +1,6 @@
 import { lastProduced } from '../../../chain/blocks.ts'
 import { marksPath } from '../../../chain/da/marks.ts'
-import { whileDaAnswers } from '../../../chain/da/needed-to-start.ts'
+import { whileDaAnswers } from '../../../chain/needs-da.ts'
 import { heightQuestion } from '../../../chain/offline-height.ts'
 import { queuedTransactions, type Survey, surveyStore } from '../../../chain/queue.ts'
 import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'

@@ -1,5 +1,5 @@
-import { runbookRoute, whileDaAnswers } from '../../../chain/da/needed-to-start.ts'
 import { heightOf } from '../../../chain/head.ts'
+import { runbookRoute, whileDaAnswers } from '../../../chain/needs-da.ts'
 import { offlineHeight } from '../../../chain/offline-height.ts'
 import { deadManWasFirst, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { storeTree } from '../../../host/files/tree.ts'

@@ -1,15 +1,15 @@
 // A producer asks DA for its head before its first block, and waits a minute for the answer (node.md: DA at a start). A running
 // one makes blocks without DA. So evha stops a chain by choice only while DA answers.
 
-import { duration } from '../../base/time-words.ts'
-import type { DaRoute } from '../../evnode/config/da-route.ts'
-import { isUntrusted, wordsOf } from '../../evnode/da.ts'
-import { configOn } from '../../host/systemd/started-node.ts'
-import { orNull, stretched, stuck } from '../../step-kit/run-command.ts'
-import type { CommonContext, Host } from '../../step-kit/step.ts'
-import { daHostPort } from './outlook.ts'
-import { answersPastPause } from './post-on-host.ts'
-import { type DaContext, daBy, ownRoute } from './route.ts'
+import { duration } from '../base/time-words.ts'
+import type { DaRoute } from '../evnode/config/da-route.ts'
+import { isUntrusted, wordsOf } from '../evnode/da.ts'
+import { configOn } from '../host/systemd/started-node.ts'
+import { orNull, stretched, stuck } from '../step-kit/run-command.ts'
+import type { CommonContext, Host } from '../step-kit/step.ts'
+import { daHostPort } from './da/outlook.ts'
+import { answersPastPause } from './da/post-on-host.ts'
+import { type DaContext, daBy, ownRoute } from './da/route.ts'
 
 /** The nodes that are to make the first block after a stop. */
 export interface Starters {

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # try-guard.sh sets the variables.
 # Provokes the node's sentences on the throwaway cluster of try-guard.sh. Prints `lacks` and each sentence that did not come.
 # evha reads the answers of `rollback` with its own code too, so they are printed as `running` and `stopped`.
 . node-sentences.sh
@@ -54,6 +54,7 @@ try_stopped_store() {
   names_height || { echo "lacks current height N is already" && return; }
   print_said stopped
   # A crash leaves such a file. Only an application that has its state in the store is rolled back.
+  # shellcheck disable=SC2016 # The inner shell expands it.
   in_data 'for one in */; do : > "${one}99999.mem"; break; done'
   if [ -n "$engine" ]; then names_height; else rollback --height 1 --sync-node; fi || echo "lacks $saysEmptyMemtable, or a rollback after that error"
 }

@@ -1,15 +1,20 @@
 // The last look at DA before a stop, in virtual time.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { whileDaAnswers } from '../../../src/chain/da/needed-to-start.ts'
-import type { DaContext } from '../../../src/chain/da/route.ts'
-import { nodeIn } from '../../host/locally.ts'
-import { type Answer, recording } from '../../remote/recording.ts'
+import type { DaContext } from '../../src/chain/da/route.ts'
+import { whileDaAnswers } from '../../src/chain/needs-da.ts'
+import { nodeIn } from '../host/locally.ts'
+import { type Answer, recording } from '../remote/recording.ts'
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
 
 const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
-const route = { daAddress: 'http://da:7980', daAuthToken: undefined, daSigningAddresses: [], daTimeoutMs: 60_000 }
+const route = {
+  daAddress: 'http://da:7980',
+  daAuthToken: undefined,
+  daSigningAddresses: [],
+  daTimeoutMs: 60_000,
+}
 const holdMs = 10_000
 
 /** How DA treats a question that is asked at this time. */
@@ -26,12 +31,16 @@ async function stop(da: Da, ofCurl: Answer = { exitCode: 7 }): Promise<number | 
     sleep,
     da: () => ({ tip: () => da(Date.now()) }),
   } as unknown as DaContext
-  const ended = whileDaAnswers<number>(context, { hosts: [host], routeOf: async () => route }, async (confirm) => {
-    await sleep(holdMs)
-    const heldMs = Date.now()
-    await confirm()
-    return Date.now() - heldMs
-  }).catch((thrown: unknown) => String(thrown))
+  const ended = whileDaAnswers<number>(
+    context,
+    { hosts: [host], routeOf: async () => route },
+    async (confirm) => {
+      await sleep(holdMs)
+      const heldMs = Date.now()
+      await confirm()
+      return Date.now() - heldMs
+    },
+  ).catch((thrown: unknown) => String(thrown))
   await vi.advanceTimersByTimeAsync(60_000)
   return ended
 }
