@@ -130,10 +130,10 @@ function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSet
 }
 
 /** A guard also fails when its host has lost iptables or curl, and the installation brings those back. */
-function revival(spec: NodeSpec, start: Command): Fix {
+function revival(spec: NodeSpec, start: Command['argv']): Fix {
   const { argv, stdin } = installGuard(spec)
   return {
-    commands: [argv, start.argv],
+    commands: [argv, start],
     stdin: String(stdin),
     undo: `systemctl stop ${guardFiles(spec).guard}`,
   }
@@ -151,7 +151,7 @@ function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Fin
         cure: `on ${spec.name}: systemctl start ${guard}`,
         evidence: `${spec.unit} is active, and ${guard} is not`,
       }),
-      fix: revival(spec, startUnit(guard)),
+      fix: revival(spec, startUnit(guard).argv),
     },
   ]
 }
@@ -165,7 +165,7 @@ function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: 
     cure: 'evha check RUNBOOK --fix',
     evidence: `the guard was last active ${duration(silentMs)} ago`,
   })
-  return [{ ...finding, fix: revival(spec, restartUnit(guard)) }]
+  return [{ ...finding, fix: revival(spec, restartUnit(guard).argv) }]
 }
 
 function spentBudget({ spec, guard }: MemberSettings): Finding[] {
