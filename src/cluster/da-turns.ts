@@ -10,8 +10,7 @@ import {
   untilSubmitted,
 } from '../chain/da/progress.ts'
 import { type DaContext, ownRoute } from '../chain/da/route.ts'
-import { lastBlobsOn } from '../chain/da/stalls.ts'
-import { findCureOfUnsent } from '../chain/da/unsent.ts'
+import { findCureOfUnsent, lastBlobsOn } from '../chain/da/stalls.ts'
 import { isPolled } from '../evnode/config/da-polling.ts'
 import { daTripsToStart } from '../evnode/da.ts'
 import { configOn } from '../host/systemd/started-node.ts'

@@ -172,7 +172,7 @@ test("a leader's log is searched only if it has a failed submission; one that ha
     return findingOf('da-not-submitted', overdue, on(3, { log: { value: log } }))?.cure
   }
   expect(cureAfter('DA layer submission failed')).toMatch(/grep 'DA.*submission failed'$/)
-  expect(cureAfter()).toMatch(/hangs.*`evha restart RUNBOOK --node node-3`$/)
+  expect(cureAfter()).toMatch(/hangs.*: evha restart RUNBOOK --node node-3$/)
 })
 
 test('while submissions are overdue, check names the included heights that are false', () => {

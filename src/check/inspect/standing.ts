@@ -1,6 +1,6 @@
 import { lastProduced } from '../../chain/blocks.ts'
 import { refusalsIn } from '../../chain/da/oversized.ts'
-import { hasDaError } from '../../chain/da/unsent.ts'
+import { hasDaError } from '../../chain/da/stalls.ts'
 import { heightOf } from '../../chain/head.ts'
 import { highestHead, isIn, type MemberStatus, probeTwice, probeWithin } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'

@@ -2,9 +2,8 @@ import { inspectRoutes, type Routes } from '../../chain/da/access.ts'
 import { forcedFindings } from '../../chain/da/forced.ts'
 import { type DaPlace, daPlaceOf } from '../../chain/da/places.ts'
 import { inheritedRoute } from '../../chain/da/polling.ts'
-import { falseHeightsInWords, inspectStalls } from '../../chain/da/stalls.ts'
+import { falseHeightsInWords, findCureOfUnsent, inspectStalls } from '../../chain/da/stalls.ts'
 import { markedBlocksMax } from '../../chain/da/submitted-blocks.ts'
-import { findCureOfUnsent } from '../../chain/da/unsent.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { Build } from '../../evnode/version.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
@@ -51,7 +50,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
       warns('da-not-submitted', name, {
         what: `no block after ${submitted.height} reaches DA${falseHeightsInWords(progress.map((one) => ({ name, ...one })))}`,
         why: 'the migration cannot be finished before a block of the cluster is on DA',
-        cure: await findCureOfUnsent(context, context.source, '`evha restart RUNBOOK`'),
+        cure: await findCureOfUnsent(context, context.source, 'evha restart RUNBOOK'),
         evidence: seen,
       }),
     )

@@ -4,9 +4,8 @@ import { duration } from '../../base/time-words.ts'
 import { byCommand, byRestart, jointFindings, submitBlockerIn } from '../../chain/da/access.ts'
 import { downtimesInWords } from '../../chain/da/forced.ts'
 import { daHostPort } from '../../chain/da/outlook.ts'
-import { falseHeightsInWords, type Late } from '../../chain/da/stalls.ts'
+import { cureOfUnsent, falseHeightsInWords, type Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
-import { cureOfUnsent } from '../../chain/da/unsent.ts'
 import { daStartFlag, daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
 import { containerDir, entrypointLine } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
@@ -79,8 +78,7 @@ function cureForLeader(leader: NodeSnapshot, { nodes }: Snapshot, roster: Roster
   const blocker = blockerOf(leader, roster)
   const log = ifKnown(leader.log)
   const isLogSilent = log !== undefined && log.hasDaError !== true
-  const own =
-    blocker?.cure ?? cureOfUnsent(leader.spec, isLogSilent, `\`${restartOf(roster, leader.spec.name)}\``)
+  const own = blocker?.cure ?? cureOfUnsent(leader.spec, isLogSilent, restartOf(roster, leader.spec.name))
   const able = nodes.filter(
     (node) =>
       node !== leader &&
