@@ -22,9 +22,9 @@ export interface Starters {
   readonly answerMs?: number | undefined
 }
 
-/** For a host that gets the runbook's route, on top of the configuration that `from` has now. */
-export const runbookRoute = async (context: CommonContext, host: Host, from = host): Promise<DaRoute> => ({
-  ...(await configOn(context, from)),
+/** For a host that gets the runbook's route with its next start. */
+export const runbookRoute = async (context: CommonContext, host: Host): Promise<DaRoute> => ({
+  ...(await configOn(context, host)),
   ...(await ownRoute(context, host)),
 })
 
@@ -74,7 +74,12 @@ export async function whileDaAnswers<T>(
   work: (confirm: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
   if (context.dryRun) return work(() => Promise.resolve())
-  const all = await Promise.all(hosts.map(async (host) => new Questions(host, await routeOf(context, host))))
+  // Files that cannot be read say nothing of DA. A start gets the files of its trial back.
+  const routes = await Promise.all(hosts.map((host) => orNull(context, () => routeOf(context, host))))
+  const all = hosts.flatMap((host, k) => {
+    const route = routes[k]
+    return route ? new Questions(host, route) : []
+  })
   async function awaitAnswers(limitMs: number): Promise<void> {
     const endMs = context.now() + limitMs
     for (;;) {

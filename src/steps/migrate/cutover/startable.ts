@@ -2,6 +2,7 @@
 
 import { type WindowPart, windowPartNames } from '../../../base/names.ts'
 import { runbookRoute, type Starters } from '../../../chain/needs-da.ts'
+import { configOn } from '../../../host/systemd/started-node.ts'
 import type { MigrationContext } from '../facts.ts'
 import { sumP50 } from '../gates/prediction.ts'
 import { refuseSpentBudget } from './round.ts'
@@ -9,7 +10,8 @@ import { refuseSpentBudget } from './round.ts'
 /** The members of the first majority. The others join a chain that makes blocks. */
 export const firstMembers = ({ source, peers, quorum, facts }: MigrationContext): Starters => ({
   hosts: [source, ...peers.slice(0, quorum - 1)],
-  routeOf: (context, host) => runbookRoute(context, host, source),
+  // The source still has the single sequencer's files.
+  routeOf: (context, host) => (host === source ? runbookRoute : configOn)(context, host),
   answerMs: facts.weighCutover?.daAnswerMs,
 })
 
