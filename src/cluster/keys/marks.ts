@@ -20,3 +20,14 @@ export const markAsMade = (spec: NodeSpec, passphrase: string): Command =>
       ...(passphrase === '' ? [] : [`${copiedDir(spec)}${passphrase}`]),
     ),
   )
+
+/** Removes copies and their marks. */
+export const removeFiles = (paths: readonly string[]) =>
+  changes(
+    'remove the copies of secrets that evha made',
+    script(
+      `. no-links.sh
+for path in "$@"; do pin "$path"; rm -f -- "$pinned"; sync "\${pinned%/*}"; done`,
+      ...paths,
+    ),
+  )

@@ -1,12 +1,10 @@
-// A host that has left the cluster needs neither the chain's key nor its passphrase.
+// A host that has left the cluster needs neither the chain's key nor any other of its secrets.
 
-import { changes, reads, script } from '../../base/command.ts'
+import { reads, script } from '../../base/command.ts'
 import { rethrowIfStopped } from '../../base/errors.ts'
 import { signerFile } from '../../evnode/config/effective.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
-import { containerDir } from '../../host/container/compose-file.ts'
-import { containerFiles } from '../../host/container/launcher.ts'
 import { asideSuffix } from '../../host/fence/key-aside.ts'
 import { digests, readDigests, remove } from '../../host/files/files.ts'
 import { guardFiles } from '../../host/guard/member-guard.ts'
@@ -25,7 +23,8 @@ import { orNull, runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { carriedBy, filesAt } from '../member/carried-files.ts'
 import { sharersOf } from '../member/version/shared-files.ts'
-import { copiedDir, keyMark, sentMark } from './marks.ts'
+import { copiedDir, keyMark, removeFiles, sentMark } from './marks.ts'
+import { type Parting, removeTokens, sentence } from './remove-tokens.ts'
 
 /** What the run's first inspection has found out about the signer. */
 export interface Signing {
@@ -63,7 +62,7 @@ export function secretsOf({ spec }: Pick<Host, 'spec'>, { passphraseFile, kms }:
 }
 
 /**
- * Removes the copies of key and passphrase that evha has made on `leaver`, and returns sentences about the secrets that stay.
+ * Removes the copies of key, passphrase and tokens that evha has made on `leaver`, and returns sentences about the secrets that stay.
  * The node of `keeper` signs for the chain. Safe to repeat. Call it before the run forgets the files that have passed their trial.
  */
 export async function removeKeyCopies(
@@ -73,28 +72,37 @@ export async function removeKeyCopies(
   signing: Signing,
 ): Promise<string[]> {
   const { spec } = leaver
-  const inMemory = [copyDirs(spec).secrets, `${guardFiles(spec).volatile}/good`]
-  await runOk(context, leaver, remove('remove the copies of secrets in memory', inMemory))
-  const named = (paths: readonly string[], why: string) =>
-    paths.length === 0 ? [] : [`${spec.name}: ${paths.join(', ')}: ${why}`]
-  const keepers = await readNodeFiles(context, keeper)
-  const unequal = await removeCarried(context, leaver, keeper, keepers)
-  const carried = named(
-    unequal,
-    `kept, because ${keeper.spec.name} has no equal file. Delete these once that node has started without them`,
-  )
-  if (signing.kms !== undefined) return [...carried, `${spec.name}: revoke its access to the KMS`]
+  const { dir, secrets } = copyDirs(spec)
+  const startFiles = [dir, secrets, `${guardFiles(spec).volatile}/good`]
+  await runOk(context, leaver, remove('remove the copies of its start files', startFiles))
+  const parting = { leaver, keeper, keepers: await readNodeFiles(context, keeper) }
+  const unequal = await removeCarried(context, leaver, keeper, parting.keepers)
   const passphrase = passphraseFileOf(spec, signing.passphraseFile)
-  const { made, own, marks } = await findCopies(context, leaver, passphrase)
-  const stay = [
-    ...carried,
-    ...named(own, 'key or passphrase that evha leaves to you; delete what you do not need'),
-    ...named(await otherSecrets(context, leaver, [passphrase, ...unequal]), 'copies that may hold secrets'),
+  return [
+    ...sentence(
+      spec,
+      unequal,
+      `kept, because ${keeper.spec.name} has no equal file. Delete these once that node has started without them`,
+    ),
+    ...(signing.kms === undefined
+      ? await removeKey(context, parting, passphrase)
+      : [`${spec.name}: revoke its access to the KMS`]),
+    ...(await removeTokens(context, parting, [passphrase, ...unequal])),
   ]
+}
+
+async function removeKey(
+  context: CommonContext,
+  { leaver, keeper, keepers }: Parting,
+  passphrase: string,
+): Promise<string[]> {
+  const { spec } = leaver
+  const { made, own, marks } = await findCopies(context, leaver, passphrase)
+  const stay = sentence(spec, own, 'key or passphrase that evha leaves to you; delete what you do not need')
   // A dry run has started no node that would show that its key opens.
   if (made.length > 0 && !context.dryRun && !(await keyOpens(context, keeper, keepers, leaver, passphrase))) {
     const why = `kept, because key or passphrase of ${keeper.spec.name} have changed since their trial. Delete these once that node has started with them`
-    return [...named(made, why), ...stay]
+    return [...sentence(spec, made, why), ...stay]
   }
   if (made.length > 0) await runOk(context, leaver, removeFiles(made))
   if (marks.length > 0) await runOk(context, leaver, remove('forget the copies of the key', marks))
@@ -203,29 +211,3 @@ done`,
       ...paths,
     ),
   )
-
-const removeFiles = (paths: readonly string[]) =>
-  changes(
-    'remove the copies of key and passphrase that evha made',
-    script(
-      `. no-links.sh
-for path in "$@"; do pin "$path"; rm -f -- "$pinned"; sync "\${pinned%/*}"; done`,
-      ...paths,
-    ),
-  )
-
-/** The environment files that evha has brought, and a container's variables. The operator may have edited those. */
-async function otherSecrets(context: CommonContext, host: Host, named: readonly string[]): Promise<string[]> {
-  const marks = copiedDir(host.spec)
-  const list = script(
-    `if [ -d "$1" ]; then find "$1" -type f; fi
-if [ -f "$2" ] && [ "$(stat -c %a -- "$2")" = 600 ]; then printf '%s\\n' "$1$2"; fi`,
-    marks,
-    containerFiles(containerDir(host.spec)).compose,
-  )
-  const printed = await runOk(context, host, reads('list the other copies that may hold secrets', list))
-  return printed
-    .split('\n')
-    .map((mark) => mark.slice(marks.length))
-    .filter((path) => path !== '' && !named.includes(path))
-}

@@ -7,7 +7,7 @@ import { configPath, genesisPath, permitDropInPath, unitPath } from '../systemd/
 export const beforeDir = (spec: NodeSpec) => `${spec.paths.evha}/before`
 
 /** Marks that a rollback has brought the peer's own files back; later changes are the operator's. */
-const givenBack = (spec: NodeSpec) => `${beforeDir(spec)}/given-back`
+export const givenBack = (spec: NodeSpec) => `${beforeDir(spec)}/given-back`
 
 /**
  * Keeps the peer's own files that evha's will replace, with owner, mode and time. The permit's drop-in is installed right

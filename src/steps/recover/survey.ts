@@ -50,13 +50,16 @@ async function roleOf(context: RecoverContext, host: Host): Promise<Role> {
   const isFenced = unit.dropIns.includes(permitDropInPath(spec)) && permits === ''
   // Its volume may be mounted later, so such a host is fenced too.
   if (!(await fileExists(context, host, configPath(spec)))) return isFenced ? 'bare' : 'incomplete'
+  const isHeld = (await heldBy(context, host, 'repair')) !== ''
+  // A copy is up while a recovery lets it follow.
+  const isIdle = !isUp(unit) || unit.dropIns.includes(holdPath(spec, 'recover'))
+  // A host that has left has no environment files, and without those its unit may be unclear.
+  if (isFenced && isIdle && !isHeld) return withoutPermit(context, host)
   const files = await readNodeFiles(context, host)
   const { raft, aggregator } = effectiveConfig(files)
   if (!raft.enable && permits.includes('single')) return 'single'
-  if ((await heldBy(context, host, 'repair')) !== '') return 'incomplete'
+  if (isHeld) return 'incomplete'
   const needsPermit = requiresPermit(files.unitText) || unit.dropIns.includes(permitDropInPath(spec))
-  // A copy is up while a recovery lets it follow.
-  const isIdle = !isUp(unit) || unit.dropIns.includes(holdPath(spec, 'recover'))
   if (needsPermit && permits === '' && isIdle) return withoutPermit(context, host)
   if (raft.enable || unit.dropIns.includes(memberFenceFiles(spec).dropIn)) return 'member'
   return aggregator ? 'signer' : 'bare'

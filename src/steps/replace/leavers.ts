@@ -2,6 +2,7 @@ import { rethrowIfStopped } from '../../base/errors.ts'
 import { noteFormerMembers } from '../../cluster/keys/former-members.ts'
 import { removeKeyCopies, secretsOf } from '../../cluster/keys/remove-copies.ts'
 import { stopForGood } from '../../cluster/stop.ts'
+import { retireClient } from '../../evm/install/retire.ts'
 import { takePermit } from '../../host/fence/permits.ts'
 import { raftMembers } from '../../host/members.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
@@ -59,5 +60,7 @@ async function retireOn(context: ReplaceContext, host: Host, member: string): Pr
   await runOk(context, host, takePermit(spec, 'raft'))
   await runOk(context, host, disableUnit(spec.unit))
   await stopForGood(context, host)
-  return removeKeyCopies(context, host, keeper, fact(context, 'check'))
+  const left = await removeKeyCopies(context, host, keeper, fact(context, 'check'))
+  await runOk(context, host, retireClient(spec))
+  return left
 }

@@ -1,6 +1,7 @@
-// No copy of key or passphrase that evha made stays on a host that has left.
+// No copy of key, passphrase or token that evha made stays on a host that has left.
 import { expect } from 'vitest'
 import { parse } from 'yaml'
+import { mergeConfig } from '../../../src/evnode/config/config.ts'
 import { readGenesis } from '../../../src/evnode/genesis.ts'
 import { confirm, type Day, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
@@ -150,3 +151,98 @@ day('a recovery says at its gate that one key will remain', async (today) => {
   await today.migrated()
   expect((await today.expectExit(4, 'recover RUNBOOK')).said).toContain('`recover` needs a backup')
 })
+
+const [config, unitFile, environment] = [
+  '/var/lib/ev-node/config/evnode.yaml',
+  `/etc/systemd/system/${unit}`,
+  '/etc/ev-node/node.env',
+]
+const tokens = [
+  'token-in-the-yaml-file',
+  'token-in-a-flag-of-a-drop-in',
+  'short-1',
+  'token-in-the-environment',
+]
+
+/** The sequencer has a token in each kind of place. Without its environment file its unit is unclear. */
+async function withTokens(today: Day): Promise<void> {
+  const { files } = today.host('node-1')
+  const [start = ''] = /^ExecStart=.*$/m.exec(files.read(unitFile) ?? '') ?? []
+  files.write(config, mergeConfig(files.read(config) ?? '', { 'da.auth_token': tokens[0] ?? '' }).text)
+  files.write(environment, `API_TOKEN=${tokens[3]}\nPACE=9s\n`)
+  files.makeDirs(`${unitFile}.d`)
+  files.write(
+    `${unitFile}.d/10-own.conf`,
+    `[Service]\nEnvironmentFile=-${environment}\nEnvironment=PUSH_SECRET=${tokens[2]}\nExecStart=
+${start} --evnode.da.request_timeout \${PACE} --evnode.da.tx_signer.grpc_auth_token ${tokens[1]}\n`,
+  )
+  await today.runOnHost('node-1', 'systemctl daemon-reload')
+}
+
+/** The files of a host that have the bytes of a token. */
+function tokensOn(today: Day, name: string): string[] {
+  const { files } = today.host(name)
+  return [...files.all().keys()]
+    .filter((path) => tokens.some((one) => files.read(path)?.includes(one)))
+    .sort()
+}
+
+day("a rollback leaves tokens only in the operator's files, and a migration follows", async (today) => {
+  await withTokens(today)
+  const own = `API_TOKEN=${tokens[3]}\nPACE=9s\n`
+  today.host('node-3').files.write(environment, own)
+  await today.migrated('at the finish gate')
+  expect(tokensOn(today, 'node-2')).toEqual(expect.arrayContaining([config, unitFile, environment]))
+  await today.runOnHost('node-2', `cp ${config} ${config}.evha-damaged; cp ${config} ${config}.bak`)
+  await today.expectExit(5, rollback)
+  expect([tokensOn(today, 'node-2'), tokensOn(today, 'node-3')]).toEqual([[`${config}.bak`], [environment]])
+  const { files } = today.host('node-2')
+  expect([files.exists(environment), files.read(unitFile)]).toEqual([
+    false,
+    expect.stringContaining(`EnvironmentFile=${environment}`),
+  ])
+  expect((await today.expectExit(0, `migrate RUNBOOK ${toTheEnd}`)).said).not.toContain('exists already')
+  expect([files.read(environment), files.read(config)]).toEqual([
+    own,
+    expect.stringContaining(tokens[0] ?? ''),
+  ])
+})
+
+day('an abort takes the tokens out of the edits that it keeps', async (today) => {
+  await withTokens(today)
+  await today.expectExit(4, 'migrate RUNBOOK')
+  await today.runOnHost('node-2', `echo '# mine' >> ${config}`)
+  await today.expectExit(5, 'abort')
+  expect(today.host('node-2').files.read(`${config}.evha-edited`)).toContain('# mine')
+  expect(tokensOn(today, 'node-2')).toEqual([])
+})
+
+day('a recovery leaves no token but the last copy of one, and a second recovery follows', async (today) => {
+  await withTokens(today)
+  await today.migrated()
+  await today.runOnHost('node-3', `echo OWN_TOKEN=only-here >> ${environment}; systemctl stop ${unit}`)
+  today.cutOff('node-3')
+  const recover = `recover RUNBOOK ${confirm('recover')}`
+  await today.expectExit(0, `${recover} --lost node-3`)
+  expect(tokensOn(today, 'node-2')).toEqual([])
+  today.reconnect()
+  const { leftBehind } = await today.run(0, recover)
+  expect(tokensOn(today, 'node-3')).toEqual([])
+  expect(today.host('node-3').files.read(environment)).toContain('OWN_TOKEN=only-here')
+  expect(leftBehind.join('\n')).toContain(`node-3: ${environment}: may hold a secret that node-1 lacks`)
+})
+
+day(
+  "a former sequencer that is replaced keeps tokens only in the operator's files",
+  { hosts: 5 },
+  async (today) => {
+    today.names(1, 2, 3)
+    await withTokens(today)
+    await today.migrated()
+    await today.runOnHost('node-1', `systemctl stop ${unit}`)
+    today.names(2, 3, 4)
+    today.set('source', 'node-2')
+    await today.expectExit(0, replace)
+    expect(tokensOn(today, 'node-1')).toEqual([environment])
+  },
+)

@@ -1,3 +1,4 @@
+import { removeTokensFromEdits } from '../../../cluster/keys/remove-tokens.ts'
 import { helpersLeft } from '../../../cluster/member/helpers.ts'
 import { removeTrials } from '../../../cluster/member/trial/smoke.ts'
 import { onReachable } from '../../../cluster/reach.ts'
@@ -32,6 +33,7 @@ export const tidy: MigrationStep<'tidy'> = {
     await removeTrials(context)
     await onEach(context.peers, (peer) => keepPeerEdits(context, peer, 'removed'))
     const edits = await endRestoring(context, context.peers, 'remove')
+    await onEach(context.peers, (peer) => removeTokensFromEdits(context, peer, source))
     await undoPreparation(context)
     const client = context.facts.check?.execution
     if (client !== undefined) await undoMesh(context, client)

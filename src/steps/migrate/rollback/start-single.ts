@@ -91,7 +91,7 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
   name: 'seeSingleBlock',
   plan: ({ source }) => [
     `wait for a new block of ${source.spec.name}`,
-    'remove the copies of key and passphrase that evha made on the other hosts',
+    'remove the copies of key, passphrase and tokens that evha made on the other hosts',
   ],
   apply: async (context) => {
     // With its permit and an enabled unit, the node needs no dead-man any more.
