@@ -30,7 +30,7 @@ export const authorizedKeys = '/root/.ssh/authorized_keys'
 export function directScripts(spec: NodeSpec): readonly (readonly [string, Model])[] {
   const way = { name: '', user: '', port: 22, address: '' }
   const line = { run: '', publicKey: '', from: [], secondsMax: 1, shellText: () => '' }
-  const pack = packStore(storeTree(spec), [], false, 1)
+  const pack = packStore(storeTree(spec), [], { user: '', still: false }, 1)
   return [
     [textOf(makeKey(spec, '')), make],
     [textOf(authorizeKey(spec, line)), lay],

@@ -52,7 +52,7 @@ export interface Survey {
 
 /** The programs that a host must have besides a POSIX sh. */
 const tools =
-  'awk base64 basename bash cat chmod chown cksum cmp comm cp cut date dd df dirname du env fallocate find flock getent grep head id install journalctl ln ls mkdir mkfifo mktemp mv nproc od readlink rm rmdir runuser sed seq setsid sha256sum sleep sort stat sync systemctl tail tar tee timeout touch tr truncate uname useradd wc xargs'
+  'awk base64 basename bash cat chmod chown cksum cmp comm cp cut date dd df dirname du env fallocate find flock getent grep head id install journalctl ln ls mkdir mkfifo mktemp mv nproc od readlink rm rmdir runuser sed seq setpriv setsid sha256sum sleep sort stat sync systemctl tail tar tee timeout touch tr truncate uname useradd wc xargs'
 
 /** One read-only inspection: prints `key value` lines. */
 export function surveyHost(spec: NodeSpec) {

@@ -48,11 +48,15 @@ export const markFailed = (client: CopiedClient, made: string): Command =>
     ),
   )
 
+/** Prints the user id that owns a client's directory. */
+export const readOwner = (dataDir: string): Command =>
+  reads("see who owns the execution client's data", ['stat', '-L', '-c', '%u', '--', dataDir])
+
 /** Makes the directory for the copy; prints the user id that owns the client's directory. */
 export const makeRoom = (client: CopiedClient): Command =>
   changes(
     "make a directory for the copy of the execution client's data",
-    script(`mkdir -p "$2"\nstat -c '%u' "$1"`, client.dataDir, workIn(client).tree),
+    script(`mkdir -p "$2"\nstat -L -c '%u' "$1"`, client.dataDir, workIn(client).tree),
   )
 
 /** Exit code of a swap that changed nothing: the client does not stop, or another process has its files open. */

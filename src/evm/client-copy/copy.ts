@@ -20,6 +20,7 @@ import {
   makeRoom,
   putInPlace,
   readCopyState,
+  readOwner,
   settle,
 } from './commands.ts'
 import { refuseCrashed } from './crashed.ts'
@@ -174,15 +175,20 @@ async function copyTo(
     const client = clients.get(peer)
     return client === undefined ? '' : runOk(context, peer, makeRoom(client))
   })
+  const original = donor?.dataDir ?? fromOf(context)
+  // A plan reads nothing of the original.
+  const reader = context.dryRun
+    ? ''
+    : await runOk(context, donor?.host ?? context.source, readOwner(original))
   const options: Required<StoreOptions> = {
     source: 'resting',
     invocation: `at rest: ${fromOf(context)}`,
     tree: {
       on: (host) => {
         const client = clients.get(host)
-        return client === undefined ? restingTree(donor?.dataDir ?? fromOf(context)) : growingTree(client)
+        return client === undefined ? restingTree(original) : growingTree(client)
       },
-      owner: ({ spec }) => owners[spec.name] ?? '',
+      owner: ({ spec }) => owners[spec.name] ?? reader,
       bytes: before.bytes,
     },
   }

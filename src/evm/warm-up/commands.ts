@@ -66,24 +66,16 @@ export const inspectStore = (spec: NodeSpec): Command =>
  * Replaces the full node's store by a copy of the seed, with shared disk blocks where possible. An interrupted copy is
  * continued by the next pass.
  */
-export const installFromSeed = (spec: NodeSpec): Command =>
+export const installFromSeed = (spec: NodeSpec, user: string): Command =>
   changes(
     'install a copy of the seed as the store of the full node',
-    script(
-      `home=$1 seed=$2 dir=$3 half=$4
-. store-links.sh
-[ ! -d "$seed/$dir" ] || linked_dirs "$seed/$dir" > /dev/null
-if [ -e "$half" ]; then exit 0; fi
-: > "$half"
-sync "$half"
-rm -rf -- "\${home:?}/$dir"
-if [ -d "$seed/$dir" ]; then cp -a -L --reflink=auto --sparse=auto -- "$seed/$dir" "$home/$dir"
-else mkdir -p "$home/$dir"; fi`,
-      warmUpHome(spec.home),
-      spec.home,
-      dataDirName,
-      halfMark(spec),
-    ),
+    sh('install-from-seed.sh', {
+      home: warmUpHome(spec.home),
+      seed: spec.home,
+      dir: dataDirName,
+      half: halfMark(spec),
+      user,
+    }),
     { timeoutMs: 6 * 3_600_000 },
   )
 

@@ -69,7 +69,9 @@ export async function installSeeds(context: ClientContext, peers: readonly Host[
     peers.map(() => dataBytes),
   )
   let isInstalled = context.dryRun
-  const installed = onEach(peers, (peer) => runOk(context, peer, installFromSeed(peer.spec))).finally(() => {
+  const installed = onEach(peers, (peer) =>
+    runOk(context, peer, installFromSeed(peer.spec, serviceUser(context, peer.spec))),
+  ).finally(() => {
     isInstalled = true
   })
   const watched = (async () => {

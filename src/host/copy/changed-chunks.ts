@@ -80,12 +80,12 @@ export class ChunkedFile {
     const sums = this.#sumsOn(peer)
     for (const chunk of sums.keys())
       if (size !== this.#size && (chunk + 1) * chunkBytes > Math.min(size, this.#size)) sums.delete(chunk)
-    const resize = script(
-      'mkdir -p "${1%/*}"\ndd if=/dev/null "of=$1" oflag=nofollow bs=1 "seek=$2" status=none\nchown -h "$3" "$1" "${1%/*}"',
-      this.#pathOn(options, peer),
-      String(size),
-      ownerOn(this.#context, options, peer),
-    )
+    const resize = sh('resize-copy.sh', {
+      root: treeOn(options, peer).root,
+      user: ownerOn(this.#context, options, peer),
+      path: this.#path,
+      size,
+    })
     await runOk(this.#context, peer, changes(`give ${this.#path} its size`, resize))
   }
 
@@ -128,16 +128,21 @@ export class ChunkedFile {
     const pack = packRanges(
       treeOn(options, context.source),
       path,
-      { ranges, gently: options.source !== 'still' },
+      { ranges, gently: options.source !== 'still', user: ownerOn(context, options, context.source) },
       timeoutMs,
     )
     const write = (peer: Host) =>
       script(
-        `path=$1
+        `. as-user.sh
+enter_for "$1" "$2"
+shift 2
+path=$1
 while shift && [ $# -gt 0 ]; do
-  dd "of=$path" bs=1M iflag=count_bytes,fullblock oflag=seek_bytes,nofollow conv=notrunc "seek=\${1%+*}" "count=\${1#*+}" status=none
+  as_user dd "of=$path" bs=1M iflag=count_bytes,fullblock oflag=seek_bytes,nofollow conv=notrunc "seek=\${1%+*}" "count=\${1#*+}" status=none
 done`,
-        this.#pathOn(options, peer),
+        ownerOn(context, options, peer),
+        treeOn(options, peer).root,
+        path,
         ...ranges.map(({ from, to }) => `${from}+${to - from}`),
       )
     const to = context.peers.map((peer) => ({ peer, change: { toCopy: [path], toRemove: [] } }))

@@ -57,6 +57,7 @@ async function copyRanges(
   const look = await runOk(context, source, inspectLargeFile(treeOn(options, source), path))
   const { mode, ranges } = readLargeFile(look, entry.size)
   const gently = isBesideChain(context, source, options)
+  const user = ownerOn(context, options, source)
   const lost: Lost[] = []
   let [to, bytes, passed, from] = [stream.to, 0, 0, first]
   let reading: Promise<unknown> = Promise.resolve()
@@ -74,8 +75,14 @@ async function copyRanges(
       context,
       { ...options, onBytes: (now) => options.onBytes(before + now) },
       { ...stream, to, ways: waysTo(stream, to), bytes: size },
-      packRanges(treeOn(options, source), path, { ranges: within, gently }, timeoutMs),
-      ({ peer }) => unpackRanges(treeOn(options, peer), part, { ranges: within, to: next }, timeoutMs),
+      packRanges(treeOn(options, source), path, { ranges: within, gently, user }, timeoutMs),
+      ({ peer }) =>
+        unpackRanges(
+          treeOn(options, peer),
+          part,
+          { ranges: within, to: next, owner: ownerOn(context, options, peer) },
+          timeoutMs,
+        ),
     )
     // Only now, so that no write still holds the lock of a peer when this throws.
     await reading

@@ -1,6 +1,7 @@
 import { runOk, stuck } from '../../step-kit/run-command.ts'
 import type { Host } from '../../step-kit/step.ts'
 import { emptiedIn, takeSnapshot } from '../listing/snapshot.ts'
+import { unitStateOn } from '../systemd/unit-state.ts'
 import type { CopyContext } from './store-list.ts'
 import { copyPass, type Pass, type PassOptions } from './store-pass.ts'
 
@@ -16,9 +17,11 @@ export async function snapshotPass(
   from: Host,
   options: Pick<PassOptions, 'tree' | 'ways'>,
 ): Promise<Pass> {
+  // Members may run as different users, or some of them in containers.
+  const { user } = await unitStateOn(context, from)
   let before: Pass | null = null
   for (let taken = 1; taken <= takesMax; taken++) {
-    await runOk(context, from, takeSnapshot(from.spec))
+    await runOk(context, from, takeSnapshot(from.spec, user))
     const pass = await copyPass(context, { ...options, source: 'resting', invocation: 'snapshot' })
     const all: Pass = before === null ? pass : converged(before, pass)
     if (context.dryRun || (await runOk(context, from, emptiedIn(from.spec))) === '') return all

@@ -17,8 +17,8 @@ export type CopyContext = StepContext<CopyFacts>
 export interface OtherTree {
   /** Where it lies on a host, the source or a peer. */
   on(host: Host): Tree
-  /** Who owns the files on a peer; empty for root. */
-  owner(peer: Host): string
+  /** Who owns the files on a host; empty for root. The copy has the rights of this user there. */
+  owner(host: Host): string
   /** What there is to copy, bytes. */
   readonly bytes: number
 }

@@ -72,12 +72,16 @@ export async function dropTooMany(
 ): Promise<void> {
   const change = new Map(of.map((one) => [one.peer, one.change]))
   await onEach([...change.keys()], (peer) =>
-    runOk(context, peer, dropFromStore(treeOn(options, peer), change.get(peer)?.toRemove ?? [])),
+    runOk(
+      context,
+      peer,
+      dropFromStore(treeOn(options, peer), ownerOn(context, options, peer), change.get(peer)?.toRemove ?? []),
+    ),
   )
 }
 
-export const ownerOn = (context: CopyContext, { tree }: StoreOptions, peer: Host): string =>
-  tree?.owner(peer) ?? serviceUser(context, peer.spec)
+export const ownerOn = (context: CopyContext, { tree }: Pick<StoreOptions, 'tree'>, host: Host): string =>
+  tree?.owner(host) ?? serviceUser(context, host.spec)
 
 /** Copies whole files as one archive; `told` is what each peer does besides in the window. */
 export function copyFiles(
@@ -87,8 +91,9 @@ export function copyFiles(
   told?: (to: Changed) => Unpacking['told'],
 ): Promise<Moved> {
   const timeoutMs = timeoutFor(context, stream.bytes, options.source)
+  const reading = { user: ownerOn(context, options, context.source), still: options.source === 'still' }
   // Beside a running chain a file may change meanwhile. The next pass sees that.
-  const pack = packStore(treeOn(options, context.source), stream.paths, options.source === 'still', timeoutMs)
+  const pack = packStore(treeOn(options, context.source), stream.paths, reading, timeoutMs)
   return move(context, options, stream, pack, ({ peer, change }) => {
     const asked = told?.({ peer, change })
     return unpackStore(treeOn(options, peer), {

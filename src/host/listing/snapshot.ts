@@ -1,7 +1,8 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import { dataDirName } from '../../evnode/home.ts'
+import { dataDirName, homeFiles } from '../../evnode/home.ts'
 import { immutableSuffix, neverCopied, valueLogSuffix } from '../../evnode/store/store.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { copyInHome } from '../copy/within-home.ts'
 import { storeTree, type Tree } from '../files/tree.ts'
 import { withoutLinks } from '../transfer/store.ts'
 
@@ -22,18 +23,21 @@ export const snapshotTree = (spec: NodeSpec): Tree => ({
  * them. The files that it still writes are copied until they are still the same right after. Of a memtable's log, which
  * may have 64 MiB, that is only the end: to read it whole would take longer than a fast chain pauses. The newest value
  * log comes last, because the others may refer only to what it contains. The node is not disturbed. A second snapshot
- * reuses the first, so that the next pass reads only what is new.
+ * reuses the first, so that the next pass reads only what is new. `user` is the node's, and takes it.
  */
-export const takeSnapshot = (spec: NodeSpec): Command =>
+export const takeSnapshot = (spec: NodeSpec, user = ''): Command =>
   changes(
     'take a snapshot of the store while the node runs',
     withoutLinks(
-      sh('take-snapshot.sh', {
-        root: spec.home,
-        dir: dataDirName,
-        stage: snapshotDir(spec),
-        out: neverCopied.join(' '),
-      }),
+      copyInHome(
+        { home: spec.home, user, from: homeFiles(spec.home).data, to: homeFiles(snapshotDir(spec)).data },
+        sh('take-snapshot.sh', {
+          root: spec.home,
+          dir: dataDirName,
+          stage: snapshotDir(spec),
+          out: neverCopied.join(' '),
+        }),
+      ),
     ),
     { timeoutMs: 600_000 },
   )

@@ -16,8 +16,13 @@ mkdir -p "$stage/$dir"
 cd "$root"
 linked_dirs "$dir" > /dev/null
 left_out="-name $(echo "$out" | sed 's/ / -o -name /g')"
-# shellcheck disable=SC2086 # The names have no spaces.
-listed() { (cd "$1" && find -L "$dir" '(' $left_out ')' -prune -o -type f -print | sort); }
+# The user can neither copy a file that is closed to it, nor link one of another user. copy-in-home.sh brings those.
+listed() (
+  cd "$1" || exit
+  # shellcheck disable=SC2086 # The names have no spaces.
+  find -L "$dir" '(' $left_out -o ! -readable ')' -prune -o -type f \
+    '(' -writable -o ! -name "*.$table_suffix" ! -name "*.$log_suffix" ')' -print | sort
+)
 # A hard link cannot leave its file system, so a table on another disk gets a symbolic one.
 linked() {
   comm -23 "$scratch/done" "$scratch/there" | xargs -d '\n' -r cp --link --parents -t "$stage" -- 2>/dev/null && return

@@ -1,16 +1,13 @@
 #!/bin/sh
-# Gives a copy that has grown in parts its size, mode, owner, time and name.
+# Gives a copy that has grown in parts its size, mode, time and name.
 set -eu
-root=$1 lock=$2 part=$3 path=$4 size=$5 mode=$6 owner=$7 touched=$8
-. no-links.sh
-cd "$root"
-exec 9< "$lock"
-# storeIsLocked in store.ts
-flock -n -E 75 9
-pin "$root/$part"
-open_file "$pinned"
-truncate -s "$size" -- "$opened"
-chmod "$mode" -- "$opened"
-if [ -n "$owner" ]; then chown "$owner" -- "$opened"; fi
-touch -d "@$touched" -- "$opened"
-mv -fT -- "$pinned" "${pinned%/*}/${path##*/}"
+root=$1 dir=$2 lock=$3 part=$4 path=$5 size=$6 mode=$7 owner=$8 touched=$9
+. as-user.sh
+enter_for "$owner" "$root"
+give_dir "$dir"
+lock_tree "$lock"
+[ -f "$part" ] && [ ! -L "$part" ] || refuse_link "$part" 'is not the file that was copied'
+as_user truncate -s "$size" -- "$part"
+as_user chmod "$mode" -- "$part"
+as_user touch -d "@$touched" -- "$part"
+as_user mv -fT -- "$part" "$path"

@@ -57,13 +57,21 @@ const words = (ranges: readonly Range[]) =>
 export const packRanges = (
   tree: Tree,
   path: string,
-  { ranges, gently }: { readonly ranges: readonly Range[]; readonly gently: boolean },
+  {
+    ranges,
+    gently,
+    user,
+  }: { readonly ranges: readonly Range[]; readonly gently: boolean; readonly user: string },
   timeoutMs: number,
 ): Command =>
   reads(
     `read a part of ${path}`,
     withoutLinks(
-      sh('pack-ranges.sh', { root: tree.root, path, pace: gently ? 'gently' : 'still' }, ...words(ranges)),
+      sh(
+        'pack-ranges.sh',
+        { root: tree.root, user, path, pace: gently ? 'gently' : 'still' },
+        ...words(ranges),
+      ),
     ),
     { timeoutMs },
   )
@@ -72,12 +80,18 @@ export const packRanges = (
 export const unpackRanges = (
   tree: Tree,
   part: string,
-  { ranges, to }: { readonly ranges: readonly Range[]; readonly to: number },
+  { ranges, to, owner }: { readonly ranges: readonly Range[]; readonly to: number; readonly owner: string },
   timeoutMs: number,
 ): Command =>
   changes(
     `write a part of ${part}`,
-    withoutLinks(sh('unpack-ranges.sh', { root: tree.root, lock: tree.lock, part, to }, ...words(ranges))),
+    withoutLinks(
+      sh(
+        'unpack-ranges.sh',
+        { root: tree.root, dir: tree.dir, lock: tree.lock, owner, part, to },
+        ...words(ranges),
+      ),
+    ),
     { timeoutMs },
   )
 
@@ -90,14 +104,17 @@ export const putPartInPlace = (
 ): Command =>
   changes(
     `put ${path} in place`,
-    sh('complete-part.sh', {
-      root: tree.root,
-      lock: tree.lock,
-      part: partOf(path, entry),
-      path,
-      size: entry.size,
-      mode,
-      owner,
-      touched: entry.touched,
-    }),
+    withoutLinks(
+      sh('complete-part.sh', {
+        root: tree.root,
+        dir: tree.dir,
+        lock: tree.lock,
+        part: partOf(path, entry),
+        path,
+        size: entry.size,
+        mode,
+        owner,
+        touched: entry.touched,
+      }),
+    ),
   )

@@ -3,27 +3,23 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { lockDir, type Tree } from '../files/tree.ts'
 import { type DigestCache, listingBytesMax } from '../listing/manifest.ts'
 
-/** For a command that moves the content of a store as root. */
+/** For a command that moves the content of a store. In a container the node's user is root, so as-user.sh does not help there. */
 export const withoutLinks = (argv: Command['argv']): Command['argv'] => sh('without-links.sh', {}, ...argv)
 
 /**
  * Reads the named files of a tree as a tar stream without holes. While the chain runs a file may change during that, and tar exits
  * with 1: the next pass copies that file again. At a downtime nothing may change. A new file may get the inode of one that tar has
- * just read, and tar would make the two one file on the peer.
+ * just read, and tar would make the two one file on the peer. `user` reads the files; '' for root.
  */
-export function packStore(tree: Tree, paths: readonly string[], still: boolean, timeoutMs: number): Command {
+export function packStore(
+  tree: Tree,
+  paths: readonly string[],
+  { user, still }: { readonly user: string; readonly still: boolean },
+  timeoutMs: number,
+): Command {
   return reads(
     `read ${paths.length} files of ${tree.what}`,
-    withoutLinks(
-      script(
-        `. gently.sh
-cd "$1"
-if [ "$2" = hot ]; then gently; fi
-tar --format=gnu --dereference --hard-dereference --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
-        tree.root,
-        still ? 'still' : 'hot',
-      ),
-    ),
+    withoutLinks(sh('pack-store.sh', { root: tree.root, user, pace: still ? 'still' : 'hot' })),
     { stdin: paths.map((path) => `${path}\0`).join(''), timeoutMs },
   )
 }
@@ -33,7 +29,7 @@ export const storeIsLocked = 75
 
 /** What a write into the store does besides unpacking the stream. */
 export interface Unpacking {
-  /** Owner of the files; empty: as in the stream. */
+  /** Writes and owns the files; empty: root writes, and the owners are as in the stream. */
   readonly owner: string
   /** In the window: prints what has changed since a list, as `listChanges` does, then what was removed and written. */
   readonly told?: {
@@ -79,16 +75,19 @@ export const standInCommand = (paths: readonly string[]) =>
   paths.reduce((sum, path) => sum + Buffer.byteLength(path) + 1, 0) <= wordsBytesMax
 
 /** Removes the surplus files of a copy, under the tree's lock; a long list of names goes through stdin. */
-export function dropFromStore(tree: Tree, paths: readonly string[]): Command {
+export function dropFromStore(tree: Tree, owner: string, paths: readonly string[]): Command {
   const says = `remove ${paths.length} files the source does not have`
-  const locked = `cd "$1"\nexec 9< "$2"\nflock -n -E ${storeIsLocked} 9`
-  const listed = paths.map((path) => `${path}\0`).join('')
+  const drop = (how: string, ...more: readonly string[]) =>
+    withoutLinks(
+      script(
+        `. as-user.sh\nenter_for "$1" "$2"\ngive_dir "$3"\nlock_tree "$4"\nshift 4\nas_user ${how}`,
+        ...[owner, tree.root, tree.dir, tree.lock, ...more],
+      ),
+    )
   // A command without stdin needs no session of its own.
   return standInCommand(paths)
-    ? changes(says, withoutLinks(script(`${locked}\nshift 2\nrm -f -- "$@"`, tree.root, tree.lock, ...paths)))
-    : changes(says, withoutLinks(script(`${locked}\nxargs -0 -r rm -f --`, tree.root, tree.lock)), {
-        stdin: listed,
-      })
+    ? changes(says, drop('rm -f -- "$@"', ...paths))
+    : changes(says, drop('xargs -0 -r rm -f --'), { stdin: paths.map((path) => `${path}\0`).join('') })
 }
 
 /** Turns every zero block into a hole, so that equal content has equal holes. */

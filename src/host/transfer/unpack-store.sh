@@ -6,31 +6,21 @@ root=$1 dir=$2 lock=$3 owner=$4 told=$5 out=$6 marks=$7 scope=$8 since=$9
 shift 9
 . read-files.sh
 . list-changes.sh
-. store-links.sh
-cd "$root"
-[ -d "$lock" ] || mkdir -p "$lock"
-exec 9< "$lock"
-# storeIsLocked in store.ts
-flock -n -E 75 9
-if [ -n "$told" ]; then
-  # Before anything is written, while the directories still have their times.
-  if [ "$since" = - ]; then echo '= -'; else list_changes "$root" "$dir" "$out" "$marks" "$since"; fi
-else linked=$(linked_dirs "$dir"); fi
+. as-user.sh
+enter_for "$owner" "$root"
+# In the window the passes before this one have seen to the owners.
+if [ -z "$told" ]; then give_dir "$dir"; fi
+lock_tree "$lock"
+# Before anything is written, while the directories still have their times.
+if [ -z "$told" ]; then :
+elif [ "$since" = - ]; then echo '= -'
+else list_changes "$root" "$dir" "$out" "$marks" "$since"; fi
 if [ $# -gt 0 ]; then
-  rm -f -- "$@"
+  as_user rm -f -- "$@"
   for path in "$@"; do printf '%s\t%s\n' - "$path"; done
 fi
-written=$(tar --format=gnu --sparse --overwrite --quoting-style=literal -xvpf -)
-if [ -z "$told" ]; then
-  if [ -n "$owner" ]; then
-    printf '%s\n' "$dir" "$linked" | while IFS= read -r one; do
-      [ -z "$one" ] || find "$one" ! -type l ! -user "$owner" -exec chown -h "$owner" {} +
-    done
-  fi
-  exit 0
-fi
-# The passes before this one have seen to all other files.
-if [ -n "$owner" ]; then
-  printf '%s\n' "$written" | while IFS= read -r path; do printf '%s\n' "$path" "${path%/*}"; done | xargs -d '\n' -r chown -h -- "$owner"
-fi
-printf '%s\n' "$written" | read_files "$root" "$marks" "$scope" still
+owners=--no-same-owner
+if [ -z "$owner" ]; then owners=--preserve-permissions; fi
+# A stream may have several archives (pack-store.sh).
+written=$(as_user tar --format=gnu --sparse --overwrite --ignore-zeros "$owners" --quoting-style=literal -xvpf -)
+[ -z "$told" ] || printf '%s\n' "$written" | read_files "$root" "$marks" "$scope" still

@@ -15,6 +15,7 @@ import { releaseHolds } from '../../host/fence/hold.ts'
 import { putKeyBack } from '../../host/fence/key-aside.ts'
 import { givePermit } from '../../host/fence/permits.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
+import { serviceUser } from '../../host/service-user.ts'
 import { endRestoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { enableUnit, startAgain } from '../../host/systemd/systemd.ts'
@@ -47,7 +48,7 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
     // The permit comes before the configuration: a node without Raft and without it counts as a second signer.
     for (const command of [
       restoreTried(context, spec, triedFiles),
-      putBestInPlace(spec),
+      putBestInPlace(spec, serviceUser(context, spec)),
       givePermit(spec, 'single', 'durable'),
       ...leaving(spec, context.run),
     ])
@@ -87,7 +88,7 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
   name: 'seeSingleBlock',
   plan: () => [
     "wait for a new block, and route users' requests to the sequencer",
-    'remove the copies of key and passphrase that evha made on the other hosts',
+    'remove the copies of key, passphrase and tokens that evha made on the other hosts',
   ],
   apply: async (context) => {
     const source = sequencerOf(context)

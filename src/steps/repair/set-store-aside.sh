@@ -3,7 +3,7 @@
 set -eu
 data=$1 mark=$2 user=$3 run=$4
 shift 4
-. store-links.sh
+. as-user.sh
 by= kept=
 if [ -e "$mark" ]; then read -r by < "$mark" || :; fi
 if [ "$by" = "$run" ]; then exit 0; fi
@@ -23,10 +23,13 @@ if [ -z "$kept" ] && { [ -d "$data" ] || [ -L "$data" ]; }; then
   done
   # The operator's links and mounts stay, so the files of each directory are set aside within it.
   if [ -d "$data" ]; then
+    enter_for "$user" "${data%/*}"
+    give_dir "${data##*/}"
     find -L "$data" '(' -name evha-old -o -name lost+found ')' -prune -o -type d -print | while IFS= read -r dir; do
       [ -n "$(find -L "$dir" -maxdepth 1 -type f -print -quit)" ] || continue
-      mkdir -p "$dir/evha-old/${1##*/}"
-      find -L "$dir" -maxdepth 1 -type f -exec mv -t "$dir/evha-old/${1##*/}" -- {} +
+      (enter_for "$user" "$dir"; give_dir evha-old)
+      as_user mkdir -p "$dir/evha-old/${1##*/}"
+      as_user find -L "$dir" -maxdepth 1 -type f -exec mv -t "$dir/evha-old/${1##*/}" -- {} +
     done
     : > "$mark.$run"
   fi

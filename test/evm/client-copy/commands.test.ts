@@ -1,6 +1,16 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
@@ -189,3 +199,21 @@ test('a copy that is not in place is removed; the old data stays until the clien
   expect(unseen.read('client/.evha/before/db/data')).toBe('old')
   isExchanged(unseen)
 })
+
+test.runIf(process.getuid?.() === 0)(
+  "no link of the client's user turns the exchange against a file of root's",
+  () => {
+    const here = host()
+    const { run, spec, client, put, at, read } = here
+    put({ 'roots/file': 'of root' })
+    for (const name of ['names', 'swapped']) symlinkSync(at('roots/file'), at(`client/.evha/${name}`))
+    spawnSync('chown', ['-R', '-h', '4321', at('client')])
+    // Root has made this part of the client's identity.
+    chownSync(at('client/geth/nodekey'), 0, 0)
+    chmodSync(at('client/geth/nodekey'), 0o600)
+    const done = run(putInPlace(spec, client))
+    expect(done.status, done.stderr).toBe(0)
+    isExchanged(here)
+    expect([read('roots/file'), statSync(at('client/geth/nodekey')).uid]).toEqual(['of root', 4321])
+  },
+)

@@ -27,7 +27,10 @@ async function twoClients() {
 
 function copied(from: Tree, to: Tree, paths: readonly string[]): void {
   mkdirSync(to.root, { recursive: true })
-  const stream = locally({ ...packStore(from, paths, true, 60_000), stdin: paths.join('\0') })
+  const stream = locally({
+    ...packStore(from, paths, { user: '', still: true }, 60_000),
+    stdin: paths.join('\0'),
+  })
   expect(stream.code, stream.stderr).toBe(0)
   const written = locally({
     ...unpackStore(to, { owner: '', timeoutMs: 60_000 }),

@@ -95,7 +95,7 @@ test('the store of a full node comes from the seed, and counts only when it is m
   const { spec, run } = host()
   const own = warmUpHome(spec.home)
   const stands = () => run(inspectStore(spec)).stdout.trim()
-  const lay = () => expect(run(installFromSeed(spec)).status).toBe(0)
+  const lay = () => expect(run(installFromSeed(spec, '')).status).toBe(0)
   const [seed, store] = [lockDir(spec), lockDir({ ...spec, home: own })]
   mkdirSync(seed, { recursive: true })
   writeFileSync(join(seed, 'MANIFEST'), 'of the seed')

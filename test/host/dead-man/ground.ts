@@ -127,6 +127,7 @@ export class Ground {
   context(source: boolean): StepContext {
     const ops = { endOfDetached: killCommand, shellText: quoteAll } as Partial<RemoteOps>
     const check = {
+      user: '',
       sourceConfigSha256: digestOf(this.#config),
       sourceUnitFile: this.#unit,
       sourceUnitSha256: digestOf(this.#unit),

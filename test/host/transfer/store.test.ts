@@ -60,7 +60,7 @@ function sparse(path: string, text: string): void {
 }
 
 async function copy(from: NodeSpec, to: NodeSpec, paths: readonly string[]): Promise<number | null> {
-  const pack = packStore(storeTree(from), paths, true, 1_000)
+  const pack = packStore(storeTree(from), paths, { user: '', still: true }, 1_000)
   const unpack = unpackStore(storeTree(to), { owner: '', timeoutMs: 1_000 })
   return new Promise((resolve) => {
     const child = spawn('bash', ['-c', `set -o pipefail; ${render(pack)} | ${render(unpack)}`], {
@@ -121,7 +121,7 @@ test('in the window a peer says what has changed since a list, what it removed, 
   const { id } = listedHere(storeTree(to), { marks })
   writeFileSync(`${lockDir(from)}/000002.sst`, 'the last blocks')
   writeFileSync(`${lockDir(to)}/a name`, 'somebody wrote here')
-  const pack = packStore(storeTree(from), ['data/testapp/000002.sst'], true, 1_000)
+  const pack = packStore(storeTree(from), ['data/testapp/000002.sst'], { user: '', still: true }, 1_000)
   const write = (since: string) => {
     const unpack = unpackStore(storeTree(to), {
       owner: '',
@@ -142,7 +142,9 @@ test('in the window a peer says what has changed since a list, what it removed, 
 
 test('files that the source does not have are removed', () => {
   const spec = storeIn(scratch())
-  expect(locally(dropFromStore(storeTree(spec), ['data/testapp/a name', 'data/testapp/gone'])).code).toBe(0)
+  expect(locally(dropFromStore(storeTree(spec), '', ['data/testapp/a name', 'data/testapp/gone'])).code).toBe(
+    0,
+  )
   expect([...manifest(spec).keys()]).not.toContain('data/testapp/a name')
 })
 
@@ -157,7 +159,7 @@ test('while the guard has the lock nobody can write, and afterwards anybody can'
   while (readFileSync(child, 'utf8') === '') await new Promise((wake) => setTimeout(wake, 20))
   expect(locally(storeIsFree(spec)).code).not.toBe(0)
   expect(locally(unpackStore(storeTree(spec), { owner: '', timeoutMs: 1_000 })).code).toBe(storeIsLocked)
-  expect(locally(dropFromStore(storeTree(spec), ['data/testapp/000001.sst'])).code).toBe(storeIsLocked)
+  expect(locally(dropFromStore(storeTree(spec), '', ['data/testapp/000001.sst'])).code).toBe(storeIsLocked)
   expect(readFileSync(`${lockDir(spec)}/000001.sst`, 'utf8')).toBe(before)
   process.kill(-(guard.pid ?? 0), 'SIGKILL')
   while (locally(storeIsFree(spec)).code !== 0) await new Promise((wake) => setTimeout(wake, 20))
@@ -170,7 +172,7 @@ test('a large file that is more complete on this host than on others continues f
   const entry = { size: 10, digest: 'unread', dataBytes: 10, touched: '1.5' }
   const part = partOf(path, entry)
   writeFileSync(`${spec.home}/${part}`, 'blocks, and more than the others have')
-  const range = unpackRanges(tree, part, { ranges: [{ from: 6, to: 10 }], to: 10 }, 1_000)
+  const range = unpackRanges(tree, part, { ranges: [{ from: 6, to: 10 }], to: 10, owner: '' }, 1_000)
   expect(locally({ ...range, stdin: 'here' })).toMatchObject({ code: 0, stderr: '' })
   expect(locally({ ...range, stdin: 'he' })).toMatchObject({
     code: 1,

@@ -42,6 +42,8 @@ export const processTools: Tools = {
     return shell.job?.code ?? 127
   },
   id: () => 0,
+  // No simulated user makes a link, so the hosts know none, and a copy drops no rights.
+  getent: () => 2,
   renice: () => 0,
   ionice: () => 0,
   useradd: () => 0,

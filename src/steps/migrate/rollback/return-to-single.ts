@@ -5,6 +5,7 @@ import { putKeyBack } from '../../../host/fence/key-aside.ts'
 import { removeMemberFence } from '../../../host/fence/member-fence.ts'
 import { givePermit, permitDirs } from '../../../host/fence/permits.ts'
 import { removeGuard } from '../../../host/guard/member-guard.ts'
+import { serviceUser } from '../../../host/service-user.ts'
 import { keepIfEdited, restoreTried } from '../../../host/start-files/start-files.ts'
 import { enableUnit } from '../../../host/systemd/systemd.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
@@ -23,7 +24,7 @@ export function goingAlone(context: MigrationContext): readonly Command[] {
     ? singleSources(context).map(({ live }) => [live, []] as const)
     : Object.entries(context.facts.weighRollback?.single?.known ?? {})
   return [
-    putBestInPlace(spec),
+    putBestInPlace(spec, serviceUser(context, spec)),
     ...known.map(([path, digests]) => keepIfEdited(context, spec, path, digests)),
     restoreTried(context, spec, filesOf.sequencerAgain, oldFilesBack(context)),
     dropInBack(context),
