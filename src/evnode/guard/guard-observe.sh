@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What the guard observes beside one process of the member. While blocks come it asks only for role and height.
 # Whatever may hang runs in the background.
+. node-sentences.sh
 . journal.sh
 . guard-node.sh
 . guard-facts.sh
@@ -108,7 +109,7 @@ observe_term() {
   ((number == itsTerm)) || return
   isOwnTerm=1 term=$itsTerm ledTerm=$itsTerm
   # An elected follower may give the lead away and win it again. Only a process whose leader's part runs exits with the lead.
-  if ((runsAsLeader || barriers > 0)) || has_logged 'starting leader operations' 200; then runsAsLeader=1; fi
+  if ((runsAsLeader || barriers > 0)) || has_logged "$saysLeading" 200; then runsAsLeader=1; fi
   ((stored >= logged || committed >= logged || termIndex == 0)) || every 0 probe_commit
   number_in "$volatile/prove"
   isProving=$((isProving || number > now))
@@ -158,8 +159,8 @@ observe_needs() {
 
 # Only a line of its log shows that the node listens to Raft. Without such lines a member that lacks blocks sits out its wait for peers.
 observe_listening() {
-  ((isLogged)) || ! has_logged 'starting follower operations' all || isLogged=1
-  if ((!wasHeld || now - openedAt > (isLogged ? 2 * peerWait : stored < committed ? peerWait : 5))) || has_logged 'syncer started' all; then listens=1 roseAt=$now; fi
+  ((isLogged)) || ! has_logged "$saysFollowing" all || isLogged=1
+  if ((!wasHeld || now - openedAt > (isLogged ? 2 * peerWait : stored < committed ? peerWait : 5))) || has_logged "$saysSyncing" all; then listens=1 roseAt=$now; fi
 }
 
 # Guards share no record, but each Raft log shows how the last leaders have ended. It is read once for each block that is late.
@@ -183,7 +184,7 @@ observe_stall() {
     waitsForKms=1
   fi
   # node.md: Silent stall
-  if ((!hasProduced && idle >= 6)) && ask /health/ready && [[ $answer == *'not executing blocks'* ]]; then hasFollowerRpc=1; fi
+  if ((!hasProduced && idle >= 6)) && ask /health/ready && [[ $answer == *"$saysNotExecuting"* ]]; then hasFollowerRpc=1; fi
 }
 
 observe_own_raft() {
@@ -191,11 +192,11 @@ observe_own_raft() {
   votes=0
   if { ((hasVoted)) || accepts "$raftHost/$raftPort"; } && ask_raft "$raftHost/$raftPort"; then votes=1 hasVoted=1 term=$itsTerm; fi
   ((votes == before)) || votesAt=$now
-  if ((isPrimed && isCutOff && !hasP2p)) && has_logged 'started with existing local state' all; then hasP2p=1; fi
+  if ((isPrimed && isCutOff && !hasP2p)) && has_logged "$saysRaftStarted" all; then hasP2p=1; fi
 }
 
 observe_shutdown() {
-  if [ "$role" = closed ] && ((hasAnswered && !isHalting)) && has_logged 'halting full node' 200; then isHalting=1; fi
+  if [ "$role" = closed ] && ((hasAnswered && !isHalting)) && has_logged "$saysHalting" 200; then isHalting=1; fi
   lasts haltAge "$isHalting"
 }
 

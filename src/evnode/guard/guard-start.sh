@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # What the guard does before a start.
+. node-sentences.sh
 . guard-notes.sh
 . guard-raft-log.sh
 . store-settings.sh
@@ -18,7 +19,7 @@ node_rollback() {
       read_store_settings
       with_variables timeout 120 runuser -u "$owner" -- "$binary" rollback --home "$home" "$@" 2>&1 < /dev/null
     ) && return 0
-    [[ $said == *'while opening memtables'* ]] || return 1
+    [[ $said == *"$saysEmptyMemtable"* ]] || return 1
   done
   return 1
 }
@@ -26,7 +27,7 @@ node_rollback() {
 # Sets $height to that of the store, which is at rest.
 read_store_height() {
   node_rollback --height 18446744073709551615
-  [[ $said =~ current\ height\ ([0-9]{1,18})\ is\ already ]] && height=${BASH_REMATCH[1]}
+  [[ $said =~ $saysHeight ]] && height=${BASH_REMATCH[1]}
 }
 
 # After a kill the node cannot open its store with a smaller memtable than it had. One opening with room writes that one out.

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # What the guard finds out about its member's own DA node: whether it answers, takes submissions, or is gone.
+. node-sentences.sh
 . guard-compare.sh
 . guard-da.sh
 . guard-pause-da.sh
@@ -25,7 +26,7 @@ read_funds() {
 # A node that polls submits by POST, and its way to DA may limit those. The transactions that wait show how much a leader would send.
 takes_waiting_blocks() {
   local block host=$rpcHost
-  [[ ${setting[da.address]:-} == *@* ]] || has_logged 'falling back to DA polling' all || return 0
+  [[ ${setting[da.address]:-} == *@* ]] || has_logged "$saysPolling" all || return 0
   [[ $host != *:* ]] || host="[$host]"
   daWait=30 takes_post "$(for ((block = submittedBoth + 1; block <= stored && block <= submittedBoth + 500; block++)); do
     ((block == submittedBoth + 1)) || echo next
@@ -55,7 +56,7 @@ try_submission() {
 # A submission that hangs logs nothing. It is the node's fault only while DA makes blocks.
 has_failed_to_submit() {
   [ "$role" = leader ] && ((unsentAge > submitWait)) || return 1
-  has_logged 'DA layer submission failed' all "--since=-$((2 * daBlock + 20))s" || { is_submission_overdue && daWait=10 ask_synced_head; }
+  has_logged "$saysDaFailed" all "--since=-$((2 * daBlock + 20))s" || { is_submission_overdue && daWait=10 ask_synced_head; }
 }
 
 # Sets $da. DA is tried only while no block reaches it. Not every cause shows in that trial, so a member that has failed as the leader

@@ -72,7 +72,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
   ],
   notLeading: [
     ['observe_term', 'barriers > 0', 'barriers >= 0'],
-    ['observe_term', "'starting leader operations'", "'starting .* operations'"],
+    ['observe_term', '"$saysLeading"', "'starting .* operations'"],
     ['has_logged', ' "_SYSTEMD_INVOCATION_ID=$invocation"', ''],
   ],
   restored: [
