@@ -16,6 +16,7 @@ export const defaultP2pPort = 7676
 export const defaultRaftDir = '.evnode/raft'
 
 /** How often a producer takes transactions from its application, by default (node.md: Queue). */
+export const scrapeIntervalKey = 'node.scrape_interval'
 export const defaultScrapeIntervalMs = 1_000
 
 /** How long a node waits for an answer of DA, by default (node.md: DA). */
@@ -145,7 +146,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
         ? Number.POSITIVE_INFINITY
         : ms('da.batch_max_delay', 0) || daBlockTimeMs,
     blockTimeMs: ms('node.block_time', 1000),
-    scrapeIntervalMs: ms('node.scrape_interval', defaultScrapeIntervalMs),
+    scrapeIntervalMs: ms(scrapeIntervalKey, defaultScrapeIntervalMs),
     lazyMode: flag('node.lazy_mode'),
     lazyIntervalMs: ms('node.lazy_block_interval', 60_000),
     aggregator: flag('node.aggregator'),

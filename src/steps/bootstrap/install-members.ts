@@ -5,7 +5,7 @@ import { scrapeIntervalFor } from '../../check/full-blocks.ts'
 import { p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { withDryRunKeys } from '../../cluster/member/dry-run-keys.ts'
 import { asInstalled } from '../../cluster/member/member-unit.ts'
-import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
+import { mergeConfig, readConfig, scrapeIntervalKey } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
@@ -103,7 +103,7 @@ async function plan(context: Context): Promise<Plan | null> {
       ...singleConfig(place, { ...plainSettings, blockTimeMs }),
       ...(execution === undefined
         ? {}
-        : { 'node.scrape_interval': durationText(scrapeIntervalFor(blockTimeMs)) }),
+        : { [scrapeIntervalKey]: durationText(scrapeIntervalFor(blockTimeMs)) }),
       ...raftChanges({
         node: spec.name,
         members,
