@@ -2,7 +2,7 @@
 // No command shows that, and a sequencer would sign the wrong state root. So a copy of the store goes back, and takes the
 // blocks again as a full node, which checks each root. The store itself serves them and stays as it is.
 
-import { type Command, changes, script, sh } from '../../base/command.ts'
+import { type Command, changes, script } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { counterOf } from '../../chain/da/progress.ts'
@@ -21,6 +21,7 @@ import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { rollbackArgv } from '../../evnode/store/store.ts'
 import { fullNodeUnit } from '../../evnode/unit/full-node.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
+import { cloneStoreArgv } from '../../host/copy/within-home.ts'
 import { readFencedGenesis } from '../../host/fence/key-aside.ts'
 import { makeDirs, remove } from '../../host/files/files.ts'
 import { readNodeKeyPublic } from '../../host/install-identity.ts'
@@ -43,13 +44,17 @@ const depths = [provingBlocks, 64, 4_096]
 const daMargin = 10
 const longMs = 6 * 3_600_000
 
-const cloneStore = (says: string, { home }: NodeSpec, to: string): Command =>
-  changes(says, sh('clone-store.sh', { from: homeFiles(home).data, to }), { timeoutMs: longMs })
+const cloneStore = (says: string, { home }: NodeSpec, user: string, to: string): Command =>
+  changes(says, cloneStoreArgv({ home, user, from: homeFiles(home).data, to }), { timeoutMs: longMs })
 
 /** Keeps the store that the computed one replaces. */
 export async function keepStore(context: RecoverContext, host: Host): Promise<void> {
   const place = `${host.spec.home}/evha-old/store-${context.run}`
-  await runOk(context, host, cloneStore('keep its old store', host.spec, place))
+  await runOk(
+    context,
+    host,
+    cloneStore('keep its old store', host.spec, serviceUser(context, host.spec), place),
+  )
   context.tell(`${host.spec.name}: its old store is kept in ${place}`)
 }
 
@@ -75,7 +80,7 @@ export async function recompute(
   const user = serviceUser(context, host.spec)
   // First, because the unit's file tells an abort that there is a copy.
   await installCopy(context, host, peers, 0)
-  await runOk(context, host, cloneStore('copy its store', host.spec, data))
+  await runOk(context, host, cloneStore('copy its store', host.spec, user, data))
   const opened = await openStore(context, host)
   if (opened instanceof WhyNot) throw stuck(`${name}: its store does not open as a full node: ${opened.why}`)
   const { published = 0, onDa = 0 } = outside === null ? {} : fact(context, 'rankStores')

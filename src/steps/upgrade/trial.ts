@@ -1,5 +1,5 @@
 // No node starts on the copy of the store, and its home has no key: a second signature at one height would be a fork.
-import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import { type Command, changes, reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { whyNot, withStoreSettings } from '../../chain/offline-height.ts'
 import { pointless } from '../../cluster/found.ts'
@@ -11,6 +11,7 @@ import { databaseVariables } from '../../evnode/config/database.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { offlineHeightArgv, readOfflineHeight } from '../../evnode/store/store.ts'
 import { nodeCommand } from '../../evnode/unit/unit.ts'
+import { cloneStoreArgv } from '../../host/copy/within-home.ts'
 import { dataBytesOf } from '../../host/data-bytes.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
 import { dropSnapshot, emptiedIn, snapshotTree, takeSnapshot } from '../../host/listing/snapshot.ts'
@@ -133,8 +134,13 @@ async function copyStore(context: UpgradeContext): Promise<void> {
   const { user } = fact(context, 'check')
   const [live, copy] = [homeFiles(spec.home), homeFiles(scratchOf(spec))]
   await refuseFullDisk(context)
-  await runOk(context, source, takeSnapshot(spec))
-  const clone = sh('clone-store.sh', { from: homeFiles(snapshotTree(spec).root).data, to: copy.data })
+  await runOk(context, source, takeSnapshot(spec, user))
+  const clone = cloneStoreArgv({
+    home: spec.home,
+    user,
+    from: homeFiles(snapshotTree(spec).root).data,
+    to: copy.data,
+  })
   await runOk(context, source, changes('copy the store', clone, { timeoutMs: copyMaxMs }))
   if (!context.dryRun && (await runOk(context, source, emptiedIn(spec))) !== '')
     throw stuck(`${spec.name}: its database removed a table during the copy`, '`evha resume` copies again')
