@@ -56,7 +56,11 @@ export function clockStages(stage: Stage<Hosts>): void {
     await unnoticed(hosts, async () => {
       await sleep(3_000)
       noteMoment(hosts.dir, `the clock of ${leader} jumps`)
-      const jump = await runOnHost(hosts, leader, `${afterNextBlock}; ${sets(200, ofNode, ofGuard)}; ${reaction}`)
+      const jump = await runOnHost(
+        hosts,
+        leader,
+        `${afterNextBlock}; ${sets(200, ofNode, ofGuard)}; ${reaction}`,
+      )
       process.stdout.write(`the guard held its leader after ${Number(jump.stdout) / 1_000} ms\n`)
       const next = await until('another leader', async () => {
         const now = await leaderOf(hosts)

@@ -15,8 +15,8 @@ export const defaultP2pPort = 7676
 /** The default `raft.raft_dir`, in the home directory of the node's user. */
 export const defaultRaftDir = '.evnode/raft'
 
-/** How often a producer takes transactions from its application, by default (node.md: Queue). */
 export const scrapeIntervalKey = 'node.scrape_interval'
+/** How often a producer takes transactions from its application, by default (node.md: Queue). */
 export const defaultScrapeIntervalMs = 1_000
 
 /** How long a node waits for an answer of DA, by default (node.md: DA). */
