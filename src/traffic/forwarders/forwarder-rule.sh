@@ -57,8 +57,11 @@ case $verb in
   # A forwarder's process has the socket too.
   unload) systemctl --quiet is-active "${unit%.socket}.service" || { list && replace "-X $chain"; } ;;
   keep)
-    while sleep 0.5; do
-      if ! list || is_loaded; then continue; fi
+    # This runs for years, so a round starts one process only, and judges only tables that have changed.
+    good=''
+    exec 4<> <(:)
+    while ! read -r -t 0.7 _ <&4; do
+      if ! list || [ "$listed" = "$good" ] || { is_loaded && good=$listed; }; then continue; fi
       echo "the rule of $unit was changed or overtaken; loading it again"
       load || { list && load; } || exec systemctl --no-block stop "$unit"
     done ;;
