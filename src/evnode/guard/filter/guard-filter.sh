@@ -22,7 +22,7 @@ sender=$raftHost:$raftPort
 [[ $raftHost != *:* ]] || sender="[$raftHost]:$raftPort"
 has='-m string --algo kmp --hex-string'
 begins='-m string --algo kmp --to 200 --hex-string'
-limitsSenders=0 nodeUsers='' hasOwnerMatch=1 hasSecurityTable=1
+usedFamilies=$families limitsSenders=0 nodeUsers='' hasOwnerMatch=1 hasSecurityTable=1
 
 rule() { printf -- '-A %s -p tcp %s\n' "$chain" "$1"; }
 
@@ -95,9 +95,17 @@ print_rules() {
   echo COMMIT
 }
 
+# Sets $usedFamilies. The guard looks at its rules twice a second, so a cluster on IPv4 gets none for IPv6.
+choose_families() {
+  local address
+  usedFamilies=iptables
+  for address in "$raftHost" "${peers[@]%/*}"; do is_of iptables "$address" || usedFamilies=$families; done
+}
+
 load_rules() {
   local family
-  for family in $families; do print_rules "$family" | "$family$backend-restore" -w 5 --noflush || return 1; done
+  choose_families
+  for family in $usedFamilies; do print_rules "$family" | "$family$backend-restore" -w 5 --noflush || return 1; done
 }
 
 # Replaces the rules of the member's chains at once. A kernel that lacks one of two modules must not cost the cluster a member.
@@ -137,7 +145,7 @@ install_filter() {
   local family jumps
   hasOwnerMatch=1 hasSecurityTable=1
   set_rules || return 1
-  for family in $families; do
+  for family in $usedFamilies; do
     jumps=$(print_missing_jumps "$family")
     [ -z "$jumps" ] || "$family$backend-restore" -w 5 --noflush <<< "$jumps" || return 1
   done

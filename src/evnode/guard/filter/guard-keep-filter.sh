@@ -10,7 +10,7 @@ list_all_rules() {
   local family lines IFS=$'\n' -
   set -f
   listedRules=
-  for family in ${families/ /$IFS}; do
+  for family in ${usedFamilies/ /$IFS}; do
     # mapfile would read a pipe byte by byte.
     # shellcheck disable=SC2207
     lines=($(exec "$family$backend-save" 2>/dev/null))
