@@ -124,7 +124,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
   ],
   hangs: [
     ['observe_trouble', 'observe_shutdown', ':'],
-    ['observe_shutdown', " && has_logged 'halting full node' 200", ''],
+    ['observe_shutdown', ' && has_logged "$saysHalting" 200', ''],
   ],
   failsAlike: [
     ['observe_stall', 'observe_failed_leaders', ':'],

@@ -789,6 +789,7 @@ export const scenarios = {
     peersKeepTime(host)
     await host.rounds(4)
     expectAllowed(host)
+    expect(host.read('run/guard/clock')).toBe(String(host.bootedAt))
     // Its own filter tells the others of the new time.
     const asks = (seconds: number) =>
       filterIn(host.path('tables'))({
