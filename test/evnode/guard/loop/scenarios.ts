@@ -809,14 +809,14 @@ export const scenarios = {
   futureBlock: scenario(
     'a block from the future: the leader waits behind the filter until its time',
     async (host) => {
-      host.node.blockSeconds = host.bootedAt + host.uptime + 200
+      host.node.blockSeconds = host.bootedAt + host.uptime + 45
       await follows(host)
       expect([host.absence, host.passing]).toEqual(['block-ahead', abstaining])
       await host.elect()
-      for (const seconds of [1, 60, 100]) await host.later(seconds)
+      for (const seconds of [1, 20, 15]) await host.later(seconds)
       expectHeld(host, abstaining)
       expect(host.read('run/guard/clock-wait').split(' ')[1]).toBe(String(host.node.blockSeconds))
-      await host.later(40)
+      await host.later(10)
       expectAllowed(host)
     },
   ),
