@@ -135,7 +135,12 @@ describe.skipIf(noSshd !== undefined)(
       const merged = join(ground.data('node-1'), 'testapp', '000099.sst')
       writeFileSync(merged, randomBytes(1000))
       const run: Host['remote']['run'] = async (command, signal) => {
-        const ended = await source.remote.run(command, signal)
+        // These hosts have no systemd to name the node's user.
+        const asksUnit = command.says.startsWith('read the state of')
+        const ended = await source.remote.run(
+          asksUnit ? { ...command, argv: ['echo', 'User='] } : command,
+          signal,
+        )
         if (command.says.startsWith('take a snapshot') && existsSync(merged)) {
           // As badger does it.
           truncateSync(merged, 0)
