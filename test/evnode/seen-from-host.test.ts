@@ -221,7 +221,7 @@ test('ports that only Compose knows get a free port on loopback, or on the priva
       'http://127.0.0.1:18545',
       '--evm.engine-url=http://127.0.0.1:8551',
       '--evnode.da.address=http://10.0.0.1:7980',
-      '--evnode.instrumentation.prometheus_listen_addr=10.0.0.1:26660',
+      '--evnode.instrumentation.prometheus_listen_addr=127.0.0.1:26660',
     ]),
   )
   expect(words.filter((word) => word.includes('p2p'))).toEqual([
@@ -236,12 +236,12 @@ test('ports that only Compose knows get a free port on loopback, or on the priva
     ],
     forwarded: [
       { listen: '10.0.0.1:7676', inside: '127.0.0.1:7676' },
-      { listen: '10.0.0.1:26660', inside: '127.0.0.1:26660' },
+      { listen: '127.0.0.1:26660', inside: '127.0.0.1:26660' },
     ],
     named: [
       { port: 7331, target: '127.0.0.1:17331' },
       { port: 7676, target: '10.0.0.1:7676' },
-      { port: 26660, target: '10.0.0.1:26660' },
+      { port: 26660, target: '127.0.0.1:26660' },
     ],
   })
 })

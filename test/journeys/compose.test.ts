@@ -16,7 +16,7 @@ import {
   startTimes,
   writeRunbook,
 } from '../hosts/compose-stack.ts'
-import type { Hosts } from '../hosts/hosts.ts'
+import { addressOf, type Hosts } from '../hosts/hosts.ts'
 import { build, choicesIn, expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -49,13 +49,15 @@ sed -i 's|secure_path=.*|secure_path="/usr/sbin:/usr/bin:/sbin:/bin"|' /etc/sudo
 
 journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (stage, setUp) => {
   const compose = setUp === 'compose-v1' ? 'docker-compose' : 'docker compose'
+  // A port that is not published gets a forwarder.
+  const publishes = setUp === 'compose' ? '' : '/7676:7676/{p; s/7676/9090/g}'
 
   stage('a home in no volume is saved behind a gate, also after a copy that broke off', async (hosts) => {
     await withRegistry(hosts)
     if (setUp === 'today') await onAll(hosts, dockerOutsideSudo)
     await inProject(
       hosts,
-      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#; s#command: start#& --kv-endpoint 0.0.0.0:9090#; /7676:7676/{p; s/7676/9090/g}' docker-compose.yml && docker compose up -d
+      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#; s#command: start#& --kv-endpoint 0.0.0.0:9090#; ${publishes}' docker-compose.yml && docker compose up -d
       until docker logs ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
     )
     const key = await inProject(hosts, `docker exec ${stack.container} cat /root/.testapp/config/signer.json`)
@@ -115,6 +117,8 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three, today } }, (
     await writes({ 'window.budgetSeconds': 120 })(hosts, '')
     await runOnHost(hosts, 'node-1', `echo '# older' >> ${loadRunbook(hosts.runbook).source.binary}`)
     expect(await withRoute(hosts)).toContain('launcher')
+    const reached = await hosts.on('node-2', `timeout 5 bash -c ': < /dev/tcp/${addressOf('node-1')}/9090'`)
+    expect(reached.code === 0, "another host reaches the application's port").toBe(publishes !== '')
     await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
     await makesBlocks(hosts, 'node-1')
     expect(await containersOn(hosts, 'node-1')).toContain(stack.container)

@@ -53,8 +53,8 @@ export class HostPorts {
   }
 
   /** What only the project's containers reached must not become public. */
-  get privateAddress(): string {
-    return isPrivate(this.#address) ? this.#address : '127.0.0.1'
+  get #isPublic(): boolean {
+    return !isPrivate(this.#address) && this.#address !== '127.0.0.1'
   }
 
   /**
@@ -84,7 +84,7 @@ export class HostPorts {
   }
 
   #refusePublic(service: string, port: number): void {
-    if (this.privateAddress !== this.#address)
+    if (this.#isPublic)
       throw blocked(
         `all members need ${service}:${port}, which is not published, and evha opens it on no public address such as ${this.#address}`,
         `name the host's private address after its login: ${this.#address}=ADDRESS; or publish the port under ports: of ${service}, which restarts that service`,
@@ -117,7 +117,7 @@ export class HostPorts {
    * stays closed, and the client calls its peers itself.
    */
   peering({ name, ports }: Container, port: number): void {
-    if (this.privateAddress !== this.#address) return
+    if (this.#isPublic) return
     if (this.#taken.has(port) || ports.some(({ inside }) => inside === port)) return
     this.reached.push({ listen: hostPort(this.#address, this.#free(port)), container: name, port })
   }

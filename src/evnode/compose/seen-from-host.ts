@@ -73,8 +73,9 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const ports = new HostPorts(container, view.address, view.busy)
   const value = (written: string, flag: string) => {
     const key = keyOfFlag(flag)
+    // No other host has reached an unpublished listener. Proxies get to the application through a forwarder, which has a rule.
     if (settings.get(key)?.is === 'ownAddress' || namesListener(flag.replace(/^--?/, '')))
-      return ports.own(written, ports.privateAddress)
+      return ports.own(written, '127.0.0.1')
     if (written !== '' && (namesSecretFile(flag) || key === 'signer.signer_path')) return path(written, flag)
     return written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
       ? path(written, flag)
