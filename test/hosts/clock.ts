@@ -12,7 +12,7 @@ import { onAll, realNode, runOnHost, until } from '../site/site.ts'
 import type { Hosts } from './hosts.ts'
 import { unnoticed, usersThrough, withRoute } from './users.ts'
 
-/** libfaketime adds the seconds of the first file to a guard's clock. Go ignores that library, so a build must read the second itself. */
+/** A guard adds the seconds of the first file to its clock. A build of the node may do so with the second. */
 const [ofGuard, ofNode] = ['/run/guard-clock-ahead', '/run/clock-ahead']
 const nodeReadsIt = realNode && readFileSync(process.env['EVHA_NODE_BIN'] ?? '').includes(ofNode)
 const dropIns = '/usr/lib/systemd/system/evha-guard-.service.d'
@@ -20,9 +20,16 @@ const dropIns = '/usr/lib/systemd/system/evha-guard-.service.d'
 const sets = (seconds: number, ...files: string[]) =>
   files.map((file) => `echo +${seconds} > ${file}.new; mv ${file}.new ${file}`).join('; ')
 
-const fakesGuardsClock = `${sets(0, ofGuard)}; mkdir -p ${dropIns}
-printf '[Service]\\nEnvironment=LD_PRELOAD=%s FAKETIME_TIMESTAMP_FILE=${ofGuard} FAKETIME_NO_CACHE=1 DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1\\n' \\
-  /usr/lib/*/faketime/libfaketime.so.1 > ${dropIns}/clock.conf
+/** Bash reads this before the guard, which gets the time from `printf`. libfaketime would show Bash a jump up to ten seconds late. */
+const fakeClock = `printf() {
+  [ "\${3:-}" = '%(%s)T' ] || { builtin printf "$@"; return; }
+  local ahead
+  read -r ahead < ${ofGuard}
+  builtin printf -v "$2" %d $((EPOCHSECONDS + ahead))
+}`
+
+const fakesGuardsClock = `${sets(0, ofGuard)}; cat > /run/fake-clock.sh; mkdir -p ${dropIns}
+printf '[Service]\\nEnvironment=BASH_ENV=/run/fake-clock.sh\\n' > ${dropIns}/clock.conf
 systemctl daemon-reload; systemctl restart evha-guard-ev-node`
 
 /** A block that begins before the guard has reacted would slip through, so the jump comes right after one. */
@@ -38,7 +45,7 @@ export function clockStages(stage: Stage<Hosts>): void {
   stage('the clocks of all hosts jump: the leader goes on', async (hosts) => {
     await withRoute(hosts)
     await expectExit(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
-    await onAll(hosts, fakesGuardsClock)
+    await onAll(hosts, fakesGuardsClock, fakeClock)
     await sleep(5_000)
     const leader = await leaderOf(hosts)
     await unnoticed(hosts, async () => {
