@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { parseDocument } from 'yaml'
 import type { CheckReport } from '../src/run/api.ts'
-import type { Finding } from '../src/step-kit/finding.ts'
+import type { ShownFinding } from '../src/step-kit/finding.ts'
 import type { Site } from './site/site.ts'
 
 /** `fix` is the printed one; '' before the check. */
@@ -94,14 +94,14 @@ export const types: Act = async (site, fix) => {
   }
 }
 
-const lineOf = ({ host, what }: Finding) => `${host}: ${what}`
+const lineOf = ({ host, what }: ShownFinding) => `${host}: ${what}`
 
 /** Checks until nothing is `wrong`, and returns the last findings. */
 async function checkUntil(
   site: Site,
   waitMs: number,
-  wrong: (findings: readonly Finding[]) => readonly string[],
-): Promise<readonly Finding[]> {
+  wrong: (findings: readonly ShownFinding[]) => readonly string[],
+): Promise<readonly ShownFinding[]> {
   for (const deadlineMs = Date.now() + waitMs; ; ) {
     const isLast = Date.now() > deadlineMs
     const { stdout, stderr } = await site.evha('check', site.runbook, '--json')
@@ -119,7 +119,7 @@ export async function tries(
   { leadsOn, waitMs = 15_000 }: Round = {},
 ): Promise<void> {
   const runbook = readFileSync(site.runbook, 'utf8')
-  const among = (findings: readonly Finding[], { says }: Fault) =>
+  const among = (findings: readonly ShownFinding[], { says }: Fault) =>
     findings.find((one) => says.test(lineOf(one)))
   for (const { breaks } of faults) await breaks?.(site, '')
   const found = await checkUntil(site, waitMs, (findings) =>

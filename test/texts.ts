@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseAst } from 'vitest/node'
+import { type Advice, evha, type Given, type Verb } from '../src/base/advice.ts'
 import { filesBelow } from './documented.ts'
 
 const root = resolve(import.meta.dirname, '..')
 
-interface Node {
+export interface Node {
   readonly type: string
   readonly [key: string]: unknown
 }
@@ -29,7 +30,7 @@ const isNode = (value: unknown): value is Node =>
 const childrenOf = (node: Node): Node[] => Object.values(node).flat().filter(isNode)
 /** A node and everything below it, in the order of the text. */
 const below = (node: Node): Node[] => [node, ...childrenOf(node).flatMap(below)]
-const nameOf = (node: unknown): string => (isNode(node) ? String(node['name'] ?? '') : '')
+export const nameOf = (node: unknown): string => (isNode(node) ? String(node['name'] ?? '') : '')
 
 function sourceOf(file: string): Source {
   const nodes = below(parseAst(readFileSync(join(root, file), 'utf8'), { lang: 'ts' }) as unknown as Node)
@@ -63,7 +64,7 @@ function declared(file: string, name: string): readonly Declared[] {
 export const value = 'VALUE'
 
 /** The text of a string or a template; null for anything else. */
-function textOf(node: Node): string | null {
+export function textOf(node: Node): string | null {
   if (node.type === 'Literal' && typeof node['value'] === 'string') return node['value']
   if (node.type !== 'TemplateLiteral') return null
   const pieces = node['quasis'] as readonly { readonly value: { readonly cooked: string } }[]
@@ -121,7 +122,7 @@ export interface Told {
   readonly text: string
 }
 
-const everywhere = <T>(look: (file: string, node: Node) => readonly T[]): T[] =>
+export const everywhere = <T>(look: (file: string, node: Node) => readonly T[]): T[] =>
   [...sources].flatMap(([file, { nodes }]) => nodes.flatMap((node) => look(file, node)))
 
 /** Every value with this name: as a property, or as an argument for a parameter of that name. */
@@ -132,7 +133,9 @@ export const toldAs = (name: string): Told[] =>
     if (node.type !== 'CallExpression') return []
     const given = node['arguments'] as readonly Node[]
     return functionsOf(file, node['callee'] as Node).flatMap((called) => {
-      const at = (called.node['params'] as readonly Node[]).findIndex((param) => nameOf(param) === name)
+      const at = (called.node['params'] as readonly Node[]).findIndex(
+        (param) => nameOf(param['left'] ?? param) === name,
+      )
       const argument = given[at]
       return argument === undefined ? [] : told(argument)
     })
@@ -143,4 +146,27 @@ export const allTexts = (): Told[] =>
   everywhere((file, node) => {
     const text = textOf(node)
     return text === null ? [] : [{ file, text }]
+  })
+
+/** The words of a literal, or of a list of them; anything else is only known when evha runs. */
+function givenBy(node: Node): Given[string] {
+  if (node.type === 'ArrayExpression') return childrenOf(node).map((one) => textOf(one) ?? value)
+  return node['value'] === true || node['value'] === null ? node['value'] : (textOf(node) ?? value)
+}
+
+/** Every call of `evha` and `cited`. `command` is null when its verb or the names of its options are computed. */
+export const commandCalls = () =>
+  everywhere<{ readonly file: string; readonly command: Advice | null }>((file, node) => {
+    if (node.type !== 'CallExpression' || !['evha', 'cited'].includes(nameOf(node['callee']))) return []
+    const [first, second] = node['arguments'] as readonly Node[]
+    const verb = first === undefined ? null : textOf(first)
+    const parts =
+      second === undefined ? [] : second.type === 'ObjectExpression' ? childrenOf(second) : [second]
+    if (verb === null || parts.some((one) => one.type !== 'Property' || one['computed'] === true))
+      return [{ file, command: null }]
+    const given = parts.map((one) => [
+      textOf(one['key'] as Node) ?? nameOf(one['key']),
+      givenBy(one['value'] as Node),
+    ])
+    return [{ file, command: evha(verb as Verb, Object.fromEntries(given)) }]
   })

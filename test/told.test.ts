@@ -3,11 +3,12 @@
 // command, and no command may approve a gate.
 import { CommanderError } from 'commander'
 import { expect, test } from 'vitest'
+import { commandsIn as commandsOf, textOf } from '../src/base/advice.ts'
 import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
 import { commandOn, verbs } from '../src/run/command-on.ts'
 import { chooseCure, warns, whereIdle } from '../src/step-kit/finding.ts'
-import { allTexts, type Told, toldAs, value } from './texts.ts'
+import { allTexts, commandCalls, type Told, toldAs, value } from './texts.ts'
 
 const takesAway =
   /\b(stop|kill|pkill|end|move|remove|delete|empty|wipe|disable|mask|umount|mv|rm|(?<!put-)away)\b|systemctl restart/i
@@ -24,7 +25,7 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
   expect(hints.length).toBeGreaterThan(10)
   // The exceptions are a node that signs beside its cluster, and a host that has left it.
   expect([...cures, ...hints].filter(({ text }) => takesAway.test(text)).map(said)).toEqual([
-    expect.stringMatching(/rules\/members\.ts: at once, on .*systemctl stop/),
+    expect.stringMatching(/rules\/members\.ts: systemctl stop VALUE$/),
     expect.stringMatching(/keys\/former-members\.ts: wipe that host/),
   ])
   // The search must find such a cure where one exists.
@@ -70,7 +71,7 @@ const leftOut = [
   'commander.helpDisplayed',
 ]
 
-async function refusalOf(command: string): Promise<string | null> {
+async function refusalOf(command: string, excused = leftOut): Promise<string | null> {
   const words = command
     .replace(/[;,.]$/, '')
     .split(/\s+/)
@@ -80,7 +81,7 @@ async function refusalOf(command: string): Promise<string | null> {
     return null
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown
-    return thrown.code === 'commander.version' || leftOut.includes(thrown.code) ? null : thrown.message
+    return thrown.code === 'commander.version' || excused.includes(thrown.code) ? null : thrown.message
   }
 }
 
@@ -98,6 +99,37 @@ test('evha accepts every command that it prints, and none approves a gate', asyn
     if (/--confirm/.test(command)) wrong.push(`${file}: evha ${command}: it approves a gate`)
   }
   expect(wrong).toEqual([])
+})
+
+test('evha accepts every command that advice can have, and none approves a gate', async () => {
+  const calls = commandCalls()
+  expect(calls.length).toBeGreaterThan(200)
+  // It repeats the options that the operator has typed; test/host/container/choose-images.test.ts has its command.
+  expect(calls.flatMap(({ file, command }) => (command === null ? file : []))).toEqual([
+    'src/cluster/member/version/choose-images.ts',
+  ])
+  const wrong: string[] = []
+  for (const { file, command } of calls) {
+    if (command === null) continue
+    const line = textOf(command)
+    const isMention = commandsOf(command)[0]?.given.runbook === null
+    const refusal = await refusalOf(line.replace('evha ', ''), isMention ? ['commander.missingArgument'] : [])
+    if (refusal !== null) wrong.push(`${file}: ${line}: ${refusal}`)
+    if (/--confirm/.test(line)) wrong.push(`${file}: ${line}: it approves a gate`)
+  }
+  expect(wrong).toEqual([])
+})
+
+test('no cure or hint has a command in its words, where it would get no runbook and no verdict', () => {
+  // The command line and the runbook's reader print their hints at once.
+  const told = ['cure', 'idleCure', 'hint']
+    .flatMap(toldAs)
+    .filter(({ file }) => !/^src\/(cli|ui|runbook)\//.test(file))
+  const inWords = told.filter(
+    ({ text }) => /\bevha [a-z-]+ RUNBOOK/.test(text) || commandsIn(text).length > 0,
+  )
+  // The search by names also meets a unit, which begins with a comment.
+  expect(inWords.filter(({ text }) => !text.startsWith('# ')).map(said)).toEqual([])
 })
 
 test('no text contains an approval of the commit, and no hint a complete one', () => {

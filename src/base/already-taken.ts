@@ -1,3 +1,4 @@
+import { advice, cited } from './advice.ts'
 import { EvhaError } from './errors.ts'
 
 /** The decision on the source belongs to another run, so there is no single sequencer to begin from. */
@@ -7,5 +8,5 @@ export const alreadyTaken = (host: string, run: string): EvhaError =>
     message: `${host}: the run ${run} has already taken this chain to a cluster`,
     changedAnything: 'no',
     retryable: false,
-    hint: `\`evha status ${run}\` where it was begun shows how it stands`,
+    hint: advice`${cited('status', { run })} where it was begun shows how it stands`,
   })

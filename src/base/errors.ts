@@ -1,3 +1,5 @@
+import { type Advice, advice, textOf, thenResume } from './advice.ts'
+
 /**
  * All kinds of failure. Only adapters read error texts: the kind decides the exit code, `changedAnything` says whether
  * hosts changed, and `hint` what to type.
@@ -32,8 +34,8 @@ export type FailureKind =
 
 export type Changed = 'no' | 'yes' | 'unknown'
 
-/** A failure as plain data, for the journal and the report. */
-export interface Failure {
+/** A failure as plain data, for the journal and the report. Until it is written there its hint is `Advice`. */
+export interface Failure<Hint extends Advice = string> {
   readonly kind: FailureKind
   /** One sentence with the event and its host. */
   readonly message: string
@@ -41,7 +43,7 @@ export interface Failure {
   /** True when the same command, typed again, may succeed. */
   readonly retryable: boolean
   /** What to type or look at next. */
-  readonly hint: string
+  readonly hint: Hint
   /** Other problems, each as a sentence with its cure; absent when there are none. */
   readonly also?: readonly string[]
 }
@@ -51,30 +53,38 @@ export class EvhaError extends Error implements Failure {
   readonly kind: FailureKind
   readonly changedAnything: Changed
   readonly retryable: boolean
+  readonly advice: Advice
+  /** The text of `advice`. */
   readonly hint: string
   declare readonly also?: readonly string[]
 
-  constructor(failure: Failure, options?: { cause?: unknown }) {
+  constructor(failure: Failure<Advice>, options?: { cause?: unknown }) {
     super(failure.message, options)
     this.name = 'EvhaError'
     this.kind = failure.kind
     this.changedAnything = failure.changedAnything
     this.retryable = failure.retryable
-    this.hint = failure.hint
+    this.advice = failure.hint
+    this.hint = textOf(failure.hint)
     if (failure.also !== undefined) this.also = failure.also
   }
 }
 
+/** The cause of an error when the other end has not answered. */
+export class NoAnswer extends Error {
+  override readonly message = 'no answer in time'
+}
+
 /** The error for a wrong command line or file. Nothing was done, and the same command would fail again. */
-export const usage = (message: string, hint: string, options?: ErrorOptions) =>
+export const usage = (message: string, hint: Advice, options?: ErrorOptions) =>
   new EvhaError({ kind: 'usage', message, changedAnything: 'no', retryable: false, hint }, options)
 
 /** The error for something that must be cured first. Nothing was changed, and then the same command may succeed. */
-export const blocked = (message: string, hint: string) =>
+export const blocked = (message: string, hint: Advice) =>
   new EvhaError({ kind: 'blocked', message, changedAnything: 'no', retryable: true, hint })
 
 /** The error for a goal that cannot be reached while the chain is down. The run then starts what has produced before. */
-export const needsFallback = (message: string, hint: string) =>
+export const needsFallback = (message: string, hint: Advice) =>
   new EvhaError({ kind: 'blocked', message, changedAnything: 'yes', retryable: false, hint })
 
 export const isFallbackNeeded = ({ kind, changedAnything, retryable }: Failure): boolean =>
@@ -92,9 +102,9 @@ export function rethrowIfStopped(thrown: unknown, signal?: AbortSignal): asserts
 }
 
 /** Any thrown value as a Failure; an unexpected one keeps its message, and its `changedAnything` is `unknown`. */
-export function failureOf(thrown: unknown): Failure {
+export function advisedFailureOf(thrown: unknown): Failure<Advice> {
   if (thrown instanceof EvhaError) {
-    const { kind, message, changedAnything, retryable, hint, also } = thrown
+    const { kind, message, changedAnything, retryable, advice: hint, also } = thrown
     return {
       kind,
       message,
@@ -110,6 +120,19 @@ export function failureOf(thrown: unknown): Failure {
     message: `unexpected: ${message}`,
     changedAnything: 'unknown',
     retryable: true,
-    hint: 'this is a defect of evha: look at the run log, then `evha resume`',
+    hint: advice`this is a defect of evha: look at the run log, ${thenResume}`,
   }
 }
+
+/** The same with its hint as text. */
+export function failureOf(thrown: unknown): Failure {
+  const failure = advisedFailureOf(thrown)
+  return { ...failure, hint: textOf(failure.hint) }
+}
+
+/** A message about one host has its name as a label. This is for a place that shows the host anyway. */
+export const withoutHost = (name: string, message: string): string => message.replace(`${name}: `, '')
+
+/** The message with that label, unless it begins with the host. */
+export const withHost = (name: string, message: string): string =>
+  message.startsWith(name) ? message : `${name}: ${message}`

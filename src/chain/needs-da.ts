@@ -1,6 +1,7 @@
 // A producer asks DA for its head before its first block, and waits a minute for the answer (node.md: DA at a start). A running
 // one makes blocks without DA. So evha stops a chain by choice only while DA answers.
 
+import { advice, cited } from '../base/advice.ts'
 import { duration } from '../base/time-words.ts'
 import type { DaRoute } from '../evnode/config/da-route.ts'
 import { isUntrusted, wordsOf } from '../evnode/da.ts'
@@ -89,7 +90,7 @@ export async function whileDaAnswers<T>(
       if (context.now() >= endMs)
         throw stuck(
           `${first.host.spec.name}: DA on ${daHostPort(first.route)} has not answered for ${duration(limitMs)} (${first.why}). A node needs DA to start, so evha has not stopped the chain`,
-          '`evha check RUNBOOK` shows when DA answers again. Then `evha resume`, or the same command if the run has ended',
+          advice`${cited('check')} shows when DA answers again. Then ${cited('resume')}, or the same command if the run has ended`,
         )
       await context.sleep(20)
     }

@@ -1,10 +1,13 @@
+import type { Advice } from '../base/advice.ts'
 import { rethrowIfStopped } from '../base/errors.ts'
 
 /** Why a value was not measured. */
 export interface Unknown {
   /** A clause: `its log cannot be read: …`. */
   readonly unknown: string
-  readonly cure?: string
+  readonly cure?: Advice
+  /** The caller has chosen not to measure it, so it is no finding. */
+  readonly isWaived?: true
 }
 
 /** A value of a snapshot. A rule gets at it only through `known`, so no rule can take an unknown value for a good one. */
@@ -34,7 +37,7 @@ export const ifKnown = <T>(measured: Measured<T>): T | undefined =>
  * A failure of a host becomes a value. An interruption by the operator is passed on. `cure` is for a host that has
  * answered: silence says nothing about its files.
  */
-export async function measure<T>(what: string, work: () => Promise<T>, cure?: string): Promise<Measured<T>> {
+export async function measure<T>(what: string, work: () => Promise<T>, cure?: Advice): Promise<Measured<T>> {
   try {
     return { value: await work() }
   } catch (thrown) {

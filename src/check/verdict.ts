@@ -1,3 +1,5 @@
+import { advice, andThen, evha, ifSo } from '../base/advice.ts'
+import { withoutHost } from '../base/errors.ts'
 import { blocks, everyNode, type Finding, notes, warns } from '../step-kit/finding.ts'
 import { limitsAfter } from './kept-limits.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
@@ -92,6 +94,7 @@ function verdictOf<S extends ChainSnapshot>(
         judged.push(...findings)
       } catch (thrown) {
         if (!(thrown instanceof NotChecked)) throw thrown
+        if (thrown.missing.isWaived) continue
         const owner = snapshot.nodes.find((node) => Object.values(node).includes(thrown.missing))
         const at = host === everyNode ? (owner?.spec.name ?? host) : host
         // A refused login is the reason for all that is unknown of its host.
@@ -130,7 +133,7 @@ function stateOf({ produces }: Roster, isBlocked: boolean, cause: Finding | null
 function notChecked({ host, missing, rules: left }: Unchecked, isBlocked: boolean): Finding {
   const level = !left.some(({ canBlock }) => canBlock) ? notes : isBlocked ? warns : blocks
   return level('not-checked', host, {
-    what: `not checked: ${missing.unknown.replace(`${host}: `, '')}`,
+    what: `not checked: ${withoutHost(host, missing.unknown)}`,
     why: 'evha could not measure this, and does not assume that it is fine',
     cure:
       missing.cure ??
@@ -167,7 +170,7 @@ function withCauses(
     if (!absences.includes(one.id)) return [one]
     if (has(one.host, hostCauses) || fenced.includes(one.host)) return []
     if (voting.length >= quorum || !has(one.host, ['raft-off'])) return [one]
-    const cure = `do not start it, because Raft is switched off in its files. Bring the other nodes back, then: evha repair RUNBOOK ${one.host}; if they are lost: evha recover RUNBOOK`
+    const cure = advice`do not start it, because Raft is switched off in its files. Bring the other nodes back, ${andThen(evha('repair', { node: one.host }))}; if they are lost: ${ifSo(evha('recover'))}`
     return [{ ...one, id: 'member-waits' as const, cure }]
   })
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { evha } from '../base/advice.ts'
 import { findRun } from '../journal/runs.ts'
 import type { RunMachine, StateView } from '../machine/decider.ts'
 import { edges, stateRow, stateRows } from '../machine/graph.ts'
@@ -124,8 +125,8 @@ function towardsWatch(
   const { path } = readRun(findRun(stateDir, run)).runbook
   // Without a terminal `--set-up` cannot ask for the URL.
   const [withUrl, command] = asks
-    ? ['', 'evha watch RUNBOOK --set-up']
-    : [", with your pager's webhook as URL", 'evha watch RUNBOOK --set-up URL']
+    ? ['', evha('watch', { 'set-up': true })]
+    : [", with your pager's webhook as URL", evha('watch', { 'set-up': 'URL' })]
   const says = `Put the new unit and evnode.yaml into your configuration management; \`evha report\` lists what else is on the hosts. To set up alerting${withUrl}:`
   return [...wrap(says, widthOf(process.stderr)), `  ${withRunbook(command, path, stateDir)}`]
 }

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs'
 import type { Command } from 'commander'
+import { cited } from '../base/advice.ts'
 import { usage } from '../base/errors.ts'
 import { runEndingWith } from '../journal/run-ending.ts'
 import { listRuns } from '../journal/runs.ts'
@@ -34,7 +35,7 @@ function runMeant(stateDir: string, typed: string, command: string): string {
   if (newest === undefined)
     throw usage(
       `there is no run of ${chain} in ${stateDir}`,
-      `${withRunbook('`evha adopt RUNBOOK`', typed, stateDir)} continues a run of another workstation; \`evha check RUNBOOK\` inspects the chain itself`,
+      `${withRunbook(cited('adopt'), typed, stateDir)} continues a run of another workstation; \`evha check RUNBOOK\` inspects the chain itself`,
     )
   if (readOnly.includes(command)) return newest.run
   const verb = verbs.find((one) => one === command) ?? 'status'

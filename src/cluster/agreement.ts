@@ -1,3 +1,4 @@
+import { advice, cited } from '../base/advice.ts'
 import { type ComparedMember, departures } from '../evnode/config/agreement.ts'
 import { changedTogether } from '../evnode/config/may-differ.ts'
 import { configOn } from '../host/systemd/started-node.ts'
@@ -36,6 +37,6 @@ export async function refuseDeparting(
   if (found !== undefined)
     throw stuck(
       `${leader} keeps the lead, because ${found.name} could be elected, and it has another ${found.key} than the other members`,
-      `\`evha abort\` ends this run; \`evha check RUNBOOK\` says what to change on ${found.name}`,
+      advice`${cited('abort')} ends this run; ${cited('check')} says what to change on ${found.name}`,
     )
 }

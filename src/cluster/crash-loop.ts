@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, commandsIn, onHost, thenResume } from '../base/advice.ts'
 import { EvhaError } from '../base/errors.ts'
 import { heightOf } from '../chain/head.ts'
 import { lastClientError } from '../evm/client-log.ts'
@@ -21,7 +22,7 @@ const [firstMs, everyMs] = [2_500, 700]
 /** Why a node does not run, and what to do. */
 export interface Cause {
   readonly what: string
-  readonly cure: string
+  readonly cure: Advice
 }
 
 /** Heights, ports and hashes differ from start to start. */
@@ -83,7 +84,7 @@ export class Ends {
       message: `${this.#host.spec.name}: the node has exited ${endsMax} times with the same error: ${what}`,
       changedAnything: 'yes',
       retryable: false,
-      hint: cure.includes('`evha recover') ? cure : `${cure}; then \`evha resume\``,
+      hint: commandsIn(cure).some(({ verb }) => verb === 'recover') ? cure : advice`${cure}; ${thenResume}`,
     })
   }
 }
@@ -114,7 +115,7 @@ export async function causeOf(context: CommonContext, host: Host, error: string)
   const known = explainError(error)
   const usual = {
     what: `${error.slice(0, 400)}${known === undefined ? '' : ` (${known.cause})`}`,
-    cure: known?.cure ?? `read its log on ${name}: journalctl -u ${unit}`,
+    cure: known?.cure ?? advice`read its log ${onHost(name, `journalctl -u ${unit}`)}`,
   }
   if (!concernsClient.test(error)) return usual
   const files = await orNull(context, () => readNodeFiles(context, host))
@@ -128,7 +129,7 @@ export async function causeOf(context: CommonContext, host: Host, error: string)
     return { ...usual, what: usual.what + more }
   return {
     what: `${error.slice(0, 400)} (its execution client has block ${ahead.height}, and its store ends at ${ahead.target})${more}`,
-    cure: `\`evha recover RUNBOOK\` compares the store with DA and the full nodes, and rolls the execution client back. That may be a reorg: wallets may lose the receipts of the blocks above ${ahead.target}`,
+    cure: advice`${cited('recover')} compares the store with DA and the full nodes, and rolls the execution client back. That may be a reorg: wallets may lose the receipts of the blocks above ${ahead.target}`,
   }
 }
 

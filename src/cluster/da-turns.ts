@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, onHost } from '../base/advice.ts'
 import { duration } from '../base/time-words.ts'
 import { byRestart, type DaAccess, inspectAccess, slowestMs, submitBlockerIn } from '../chain/da/access.ts'
 import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
@@ -118,7 +119,7 @@ export async function beforeNewBuild(context: DaContext, cluster: Led): Promise<
   if (missing !== null)
     throw stuck(
       `${missing.why}; with ev-node v1.5.0 or later that member would never submit it`,
-      'let the leader submit first: `evha check RUNBOOK` says what stops it. Then `evha resume`',
+      advice`let the leader submit first: ${cited('check')} says what stops it. Then ${cited('resume')}`,
     )
 }
 
@@ -145,7 +146,7 @@ export async function leaderMissesDa(context: DaContext, cluster: Led): Promise<
 /** Why blocks do not reach DA, and what to do. */
 export interface NotSubmitted {
   readonly why: string
-  readonly cure: string
+  readonly cure: Advice
 }
 
 /** Waits until block `height` is on DA; null when it is. */
@@ -161,7 +162,7 @@ export async function whyNotSubmitted(
   if (blocker !== undefined)
     return { why: `${missing.why}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
   // A run is open, so `evha restart` would refuse.
-  const restart = `on ${leader.spec.name}: systemctl restart ${leader.spec.unit}`
+  const restart = onHost(leader.spec.name, `systemctl restart ${leader.spec.unit}`)
   return { why: missing.why, cure: await findCureOfUnsent(context, leader, restart) }
 }
 
@@ -170,10 +171,10 @@ export async function mustSubmit(
   context: DaContext,
   cluster: Led,
   height: number,
-  then = '`evha resume`',
+  then = cited('resume'),
 ): Promise<void> {
   const not = await whyNotSubmitted(context, cluster, height)
-  if (not !== null) throw stuck(`the cluster makes blocks, but ${not.why}`, `${not.cure}; then ${then}`)
+  if (not !== null) throw stuck(`the cluster makes blocks, but ${not.why}`, advice`${not.cure}; then ${then}`)
 }
 
 /** A node with a fast DA has opened its RPC by then. */

@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, ifSo } from '../base/advice.ts'
 import { blocked, EvhaError, rethrowUnless } from '../base/errors.ts'
 import { refuseOversized } from '../chain/da/oversized.ts'
 import { executionFact } from '../evm/execution.ts'
@@ -56,7 +57,7 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
       await refuseOversized(context, nodes)
       throw blocked(
         `not every node votes: ${thrown.message}`,
-        'bring that node back first with `evha repair RUNBOOK NODE`',
+        advice`bring that node back first with ${cited('repair', { node: 'NODE' })}`,
       )
     },
   )
@@ -100,7 +101,7 @@ async function inspectNode(context: CommonContext, host: Host): Promise<NodeInsp
   if (!effectiveConfig(files).raft.enable)
     throw blocked(
       `${name}: the node of ${unit} runs without Raft, so it is not a member of a cluster`,
-      `\`evha migrate RUNBOOK\` migrates a single sequencer to a cluster; if the other nodes are one, \`evha repair RUNBOOK ${name}\` restores its configuration`,
+      advice`${cited('migrate')} migrates a single sequencer to a cluster; if the other nodes are one, ${ifSo(cited('repair', { node: name }))} restores its configuration`,
     )
   refuseOtherBinary(host, files)
   return { host, files, binary: readBinary(about) }
@@ -164,5 +165,5 @@ export async function chainOf(context: NodesContext, source: Host) {
 }
 
 /** The error for a run that can never go on: there is nothing to do, or it was asked for something impossible. */
-export const pointless = (message: string, hint: string) =>
+export const pointless = (message: string, hint: Advice) =>
   new EvhaError({ kind: 'blocked', message, changedAnything: 'no', retryable: false, hint })

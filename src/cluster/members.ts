@@ -1,3 +1,4 @@
+import type { Advice } from '../base/advice.ts'
 import { rethrowIfStopped } from '../base/errors.ts'
 import { heightOf } from '../chain/head.ts'
 import { lastFatalError } from '../evnode/log/logs.ts'
@@ -33,7 +34,7 @@ export interface MemberStatus {
   /** null: the member is healthy. */
   readonly reason: Reason | null
   /** Why its host did not answer. `isLost`: the login failed; otherwise the host may only be slow. `cure`: the host is up, and the login is refused. */
-  readonly silence?: { readonly isLost: boolean; readonly why: string; readonly cure?: string }
+  readonly silence?: { readonly isLost: boolean; readonly why: string; readonly cure?: Advice }
   /** Set by `markCutOff`: why its Raft log could not be read. */
   readonly unreadRaftLog?: string
 }
@@ -55,7 +56,7 @@ async function probeOnce(context: CommonContext, host: Host): Promise<MemberStat
     return { host, unit, height, isLeader: role.value.isLeader, reason: height === null ? 'noHead' : null }
   } catch (thrown) {
     rethrowIfStopped(thrown, context.signal)
-    const { kind, message: why, hint: cure } = thrown
+    const { kind, message: why, advice: cure } = thrown
     const status = silentHost(host, kind === 'unreachable', why)
     return kind === 'refused' || kind === 'hostKey'
       ? { ...status, silence: { isLost: true, why, cure } }

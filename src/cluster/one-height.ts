@@ -1,5 +1,6 @@
 // A build that computes another state must execute no block that the former build has executed on another member.
 
+import { advice, cited } from '../base/advice.ts'
 import { heightOf } from '../chain/head.ts'
 import { guardStatusOn } from '../host/guard/guard-status.ts'
 import { holdBarriers } from '../host/guard/member-guard.ts'
@@ -46,6 +47,6 @@ export async function stopAtOneHeight(context: NodesContext, leader: Host): Prom
   }
   throw stuck(
     `the members did not reach the same height in ${attemptsMax} attempts`,
-    '`evha check RUNBOOK` says which one is behind',
+    advice`${cited('check')} says which one is behind`,
   )
 }

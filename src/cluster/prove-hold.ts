@@ -1,6 +1,7 @@
 // The guard's filter relies on how the node uses Raft, so evha tries it on the operator's own build (decision 0013).
 // This test pauses a running cluster. It is for one without users, and for an application that runs on no throwaway cluster.
 
+import { advice, cited, ifSo } from '../base/advice.ts'
 import { changes, reads, script } from '../base/command.ts'
 import { guardStatusOn } from '../host/guard/guard-status.ts'
 import { guardFiles, handOver } from '../host/guard/member-guard.ts'
@@ -71,7 +72,7 @@ export async function proveHold(context: NodesContext, trial: Trial): Promise<vo
       proof === 'leaked'
         ? `the guard of ${name} cannot stop this build from signing, so a leader with an outdated store would sign heights twice`
         : `the guard of ${name} has not shown in ${attemptsMax} elections that it can stop this build from signing`,
-      `read on ${name}: \`journalctl -u ${unit} | grep evha:\`. Keep the previous build; if there is none, type \`evha abort\`, then \`evha restart RUNBOOK --binary FILE\` with another build`,
+      advice`read on ${name}: \`journalctl -u ${unit} | grep evha:\`. Keep the previous build; if there is none, type ${cited('abort')}, then ${ifSo(cited('restart', { binary: 'FILE' }))} with another build`,
     )
   await recordProved(context, await buildOn(context, trial.host))
   context.tell(`the guard of ${name} passed the test: it stopped this build from signing`, 'detail')

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../base/advice.ts'
 import { rethrowUnless } from '../base/errors.ts'
 import { stuck } from '../step-kit/run-command.ts'
 import type { Host } from '../step-kit/step.ts'
@@ -25,7 +26,7 @@ export async function onReachable(
   if (unreached.length >= quorum)
     throw stuck(
       `${unreached.join(', ')} do not answer, and could be a majority that still makes blocks`,
-      'bring the hosts back, then `evha resume`',
+      advice`bring the hosts back, ${thenResume}`,
     )
   return { unreached: unreached.sort() }
 }

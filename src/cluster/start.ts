@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../base/advice.ts'
 import { daTripsToLead } from '../evnode/da.ts'
 import { fatalErrors, raftStartedText } from '../evnode/log/logs.ts'
 import { clientIsDriven } from '../host/files/beside.ts'
@@ -96,7 +97,7 @@ export async function seenUp(
       if (wasDown && unit.result === 'exit-code')
         throw stuck(
           `${name}: the node exited with status ${unit.execMainStatus}, and the systemd journal does not say why`,
-          `see on ${name} where ${unitName} logs to (\`systemctl cat ${unitName}\`), and fix the error in that log, then \`evha resume\``,
+          advice`see on ${name} where ${unitName} logs to (\`systemctl cat ${unitName}\`), and fix the error in that log, ${thenResume}`,
         )
       wasDown = true
       return null

@@ -1,5 +1,6 @@
 // What stops beside a healthy cluster: a full node, or a sender behind a lost transaction.
 
+import { advice, evha } from '../base/advice.ts'
 import { queuedSenders } from '../evnode/client-rules.ts'
 import { isObject } from '../evnode/json.ts'
 import { type Finding, warns } from '../step-kit/finding.ts'
@@ -31,7 +32,7 @@ export async function stoppedFullNodes(
     return warns('full-node-stopped', one.name, {
       what: `its execution client stays at block ${own.number}, and the chain is at ${top?.number}`,
       why: 'its users see old balances, and get no receipt',
-      cure: `read the log of the node on ${one.name}: evha explain-log FILE`,
+      cure: advice`read the log of the node on ${one.name}: ${evha('explain-log', { file: 'FILE' })}`,
       evidence: `its newest block, asked twice at ${one.ethUrl}`,
     })
   })

@@ -1,3 +1,4 @@
+import { type Advice, advice, evha } from '../base/advice.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
 import { networkFlags, networkSwitches, usualNetwork } from '../evnode/reth-network.ts'
 import {
@@ -64,7 +65,7 @@ function poolChangesOf(value: Printed): string[] {
 type Starts = Readonly<Record<string, ClientStart | null>>
 
 /** One command for every flag that any client lacks, because each restart pauses the chain. */
-function withCommand(byHand: string, starts: Starts): string {
+function withCommand(byHand: string, starts: Starts): Advice {
   const flags = Object.values(starts).flatMap((start) => [
     ...(start?.goesBack === false ? [backFlag] : []),
     ...(start?.poolChanges ?? []).map((change) => {
@@ -75,7 +76,7 @@ function withCommand(byHand: string, starts: Starts): string {
     ...(start?.keepsHead === false ? memoryFlags.map((flag) => `${flag}=0`) : []),
   ])
   const options = [...new Set(flags)].map((flag) => flag.slice(2))
-  return `${byHand}. One restart sets all missing flags: evha restart RUNBOOK --client-flag ${options.join(' --client-flag ')}`
+  return advice`${byHand}. One restart sets all missing flags: ${evha('restart', { 'client-flag': options })}`
 }
 
 function poolFindings(starts: Starts): Finding[] {
@@ -141,7 +142,7 @@ export function startFindings(starts: Starts, keepsOut = warns): Finding[] {
         keepsOut('client-unwinds', name, {
           what: 'a restart of its node can erase all blocks of its execution client',
           why: 'a node names block 0 as its head until it has executed a block, and this client goes back to it',
-          cure: `start ev-reth without ${unwindFlag}: evha restart RUNBOOK --client-flag ${unwindFlag.slice(2)}=`,
+          cure: advice`start ev-reth without ${unwindFlag}: ${evha('restart', { 'client-flag': `${unwindFlag.slice(2)}=` })}`,
           evidence: 'the command line of the client has that flag',
         }),
       ),

@@ -1,5 +1,6 @@
 // Compares the execution clients of members and full nodes, as their processes have loaded them.
 
+import { type Advice, advice, andThen, evha } from '../base/advice.ts'
 import { reads } from '../base/command.ts'
 import { flagsMatching } from '../evnode/client-command.ts'
 import {
@@ -102,8 +103,7 @@ function otherPrograms(all: readonly ClientRules[]) {
   )
 }
 
-/** The evidence of a finding about two programs of one version. */
-export const ofPrograms = "the sha256 of each client's program; ev-reth's version names only reth"
+const ofPrograms = "the sha256 of each client's program; ev-reth's version names only reth"
 
 export function ruleFindings(all: readonly ClientRules[]): Finding[] {
   const differing = (part: 'version' | 'written' | 'fork' | 'flags') =>
@@ -115,7 +115,7 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
     all.map(({ name, loaded: own }) => [name, own && Object.fromEntries(Object.entries(own).filter(counts))]),
   )
   const rules = loaded.length > 0 ? loaded : differing('fork')
-  const upgrade = (command: string) => `${command}; restart the clients of full nodes yourself`
+  const upgrade = (command: Advice) => advice`${command}; restart the clients of full nodes yourself`
   const unloaded = all.flatMap(({ name, loaded: own, written }) => {
     const [key] = own && written ? changedKeys(own, written).filter((one) => /^evolve\.|Time$/.test(one)) : []
     return key === undefined ? [] : { name, says: `the process has another ${key}` }
@@ -126,7 +126,7 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
       blocks('client-rules-differ', name, {
         what: `its execution client has other rules: ${says}`,
         why: 'from that fork on it computes other blocks; as the leader it stops the chain',
-        cure: `give each client the right chain spec, and restart it. While all members vote: ${upgrade('evha restart RUNBOOK --client-spec FILE')}`,
+        cure: advice`give each client the right chain spec, and restart it. While all members vote: ${upgrade(evha('restart', { 'client-spec': 'FILE' }))}`,
         evidence: 'debug_chainConfig and eth_config of each client',
       }),
     ),
@@ -136,7 +136,7 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
         warns('client-spec-differs', name, {
           what: `the file with its client's chain spec differs: ${says}`,
           why: 'the next restart of that client changes its rules',
-          cure: upgrade('evha restart RUNBOOK --client-spec FILE'),
+          cure: upgrade(evha('restart', { 'client-spec': 'FILE' })),
           evidence: 'the file that --chain names',
         }),
       ),
@@ -144,26 +144,27 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
       .flatMap((part) =>
         (part === 'program' ? otherPrograms(all) : differing(part)).map((one) => ({ ...one, part })),
       )
-      .map(({ name, says, part }) =>
-        warns('client-build-differs', name, {
+      .map(({ name, keys, says, part }) => ({
+        ...warns('client-build-differs', name, {
           what: `its execution client differs: ${says}`,
           why: 'it may compute other blocks',
           cure: upgrade(
             part === 'flags'
-              ? 'evha restart RUNBOOK --client-flag FLAG=VALUE'
-              : 'evha restart RUNBOOK --client-binary FILE; for containers give --client-image NAME',
+              ? evha('restart', { 'client-flag': 'FLAG=VALUE' })
+              : advice`${evha('restart', { 'client-binary': 'FILE' })}; for containers give --client-image NAME`,
           ),
           evidence:
             part === 'program' ? ofPrograms : 'web3_clientVersion, and the command line of each client',
         }),
-      ),
+        about: [part, ...keys],
+      })),
     ...all
       .filter(({ endsNode }) => endsNode)
       .map(({ name, version }) =>
         warns('binary-old', name, {
           what: 'its node is too old for its execution client',
           why: whyNodeEnds,
-          cure: `${upgradeCure}, then: evha restart RUNBOOK --binary FILE; for containers give --image NAME`,
+          cure: advice`${upgradeCure}, ${andThen(evha('restart', { binary: 'FILE' }))}; for containers give --image NAME`,
           evidence: `web3_clientVersion is ${version?.['version']}`,
         }),
       ),

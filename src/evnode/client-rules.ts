@@ -39,10 +39,9 @@ export function outliers(all: readonly (readonly [name: string, settings: Settin
     .sort((a, b) => b.length - a.length)
   const [usual, others] = [most[0]?.settings ?? {}, most.map(({ name }) => name).join(', ')]
   return known.flatMap(({ name, settings }) => {
-    const each = changedKeys(settings, usual).map(
-      (key) => `${key} is ${shown(settings[key])}, and ${shown(usual[key])} on ${others}`,
-    )
-    return each.length === 0 ? [] : { name, says: each.slice(0, 3).join('; ') }
+    const keys = changedKeys(settings, usual)
+    const each = keys.map((key) => `${key} is ${shown(settings[key])}, and ${shown(usual[key])} on ${others}`)
+    return each.length === 0 ? [] : { name, keys, says: each.slice(0, 3).join('; ') }
   })
 }
 

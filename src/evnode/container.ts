@@ -1,5 +1,6 @@
 import { posix } from 'node:path'
 import { isMap, parseDocument } from 'yaml'
+import type { Advice } from '../base/advice.ts'
 import { blocked, EvhaError } from '../base/errors.ts'
 import { quote, quoteAll } from '../base/quote.ts'
 import { isSecretFile, keyOfFlag, settings } from './config/settings.ts'
@@ -53,7 +54,7 @@ export const notYetUp = 'do not type `docker compose up` or `down` yet'
 
 /** A refusal whose cure changes the mounts, and so makes a new container. */
 export class WrongMounts extends EvhaError {
-  constructor(message: string, hint: string) {
+  constructor(message: string, hint: Advice) {
     super({ kind: 'blocked', message, changedAnything: 'no', retryable: true, hint })
   }
 }

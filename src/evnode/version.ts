@@ -197,6 +197,7 @@ export function binaryProblem(said: string, known: readonly string[] | null): Co
     problem: `the binary does not know --${lacking.join(' and --')}`,
     why: 'a node that can be a cluster member has them: its `start --help` lists them',
     cure: upgradeCure,
+    needsUpgrade: true,
   }
 }
 
@@ -216,6 +217,7 @@ export function versionProblem(said: string): ConfigProblem | null {
       problem: `the binary is ${version.text}`,
       why: `before ${oldestVersion} a node knows neither raft.election_timeout nor raft.snapshot_threshold, and does not hand over its leadership`,
       cure: upgradeCure,
+      needsUpgrade: true,
     }
   return knownFaults({ version: said, knownFlags: null })
 }
@@ -230,5 +232,6 @@ export function knownFaults(build: Build): ConfigProblem | null {
     problem: `the binary is ${releaseInWords(build)}`,
     why: faults.join('; '),
     cure: upgradeCure,
+    needsUpgrade: true,
   }
 }

@@ -1,3 +1,4 @@
+import { advice, onHost, thenResume } from '../base/advice.ts'
 import { changes, reads, script, sh } from '../base/command.ts'
 import { homeFiles, initArgv } from '../evnode/home.ts'
 import { runOk, stuck } from '../step-kit/run-command.ts'
@@ -23,7 +24,7 @@ export async function installBinary(
   if (found !== undefined && found !== replaces)
     throw stuck(
       `${peer.spec.name}: ${binary} differs from the binary on the source`,
-      `on ${peer.spec.name}: mv ${binary} ${binary}.before; then \`evha resume\` installs the binary of ${from.spec.name}`,
+      advice`${onHost(peer.spec.name, `mv ${binary} ${binary}.before`)}; ${thenResume} installs the binary of ${from.spec.name}`,
     )
   const relayed = await context.ops.relay(
     {

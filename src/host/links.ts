@@ -1,6 +1,6 @@
 // Whether one host reaches a port of another, tried by a connection that the host's own sshd opens.
 
-import { blocked, rethrowUnless } from '../base/errors.ts'
+import { blocked, NoAnswer, rethrowUnless } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import type { Remote } from '../remote/remote.ts'
 import { hostPort } from '../runbook/address.ts'
@@ -31,7 +31,7 @@ const connect = (from: Remote, to: HostPort, refusal: string | null): Promise<No
     (thrown: unknown) => {
       rethrowUnless(thrown, 'failed')
       const { message } = thrown
-      const barred = refusedIn(message, to.host)
+      const barred = thrown.cause instanceof NoAnswer ? 'no answer' : refusedIn(message, to.host)
       if (barred !== null) return barred
       if (isLoopback(to.host) || /refused/i.test(message)) return refusal
       return { what: `the link to ${hostPort(to.host, to.port)}`, why: message }
@@ -98,8 +98,9 @@ export function worksBy(why: NoLink): boolean {
  * at once, by a route or a firewall, sshd only says "open failed"; on loopback that is a closed port.
  */
 function refusedIn(message: string, host: string): string | null {
-  const known =
-    /timed out|no route to host|unreachable|no answer|service not known|no address associated/i.exec(message)
+  const known = /timed out|no route to host|unreachable|service not known|no address associated/i.exec(
+    message,
+  )
   if (known !== null) return known[0].toLowerCase()
   return !isLoopback(host) && /open failed|not permitted|permission denied/i.test(message)
     ? 'refused by its own routes or firewall'

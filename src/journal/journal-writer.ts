@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, fsyncSync, ftruncateSync } from 'node:fs'
+import { type Advice, advice, cited, thenResume } from '../base/advice.ts'
 import { writeAll } from '../base/atomic-write.ts'
 import { EvhaError } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
@@ -96,7 +97,7 @@ export class JournalWriter {
       crashPoint('journal.after-write')
     } catch (cause) {
       this.#takeBack(cause)
-      throw cannotWrite(this.path, cause, 'make room on the disk, then `evha resume`')
+      throw cannotWrite(this.path, cause, advice`make room on the disk, ${thenResume}`)
     }
     this.#bytes += bytes.length
     this.#isAhead = true
@@ -108,7 +109,7 @@ export class JournalWriter {
     } catch (cause) {
       // After a failed fsync the content of the disk is unknown, and a second fsync could succeed without writing it.
       this.#broken = 'the disk did not accept a record'
-      throw cannotWrite(this.path, cause, 'fix the disk, then `evha resume`')
+      throw cannotWrite(this.path, cause, advice`fix the disk, ${thenResume}`)
     }
     this.#isAhead = false
     crashPoint('journal.after-fsync')
@@ -126,7 +127,7 @@ export class JournalWriter {
 
   #mustBeWritable(): void {
     if (this.#broken !== undefined) {
-      throw cannotWrite(this.path, this.#broken, 'continue with `evha resume`')
+      throw cannotWrite(this.path, this.#broken, advice`continue with ${cited('resume')}`)
     }
     if (fstatSync(this.#file).size === this.#bytes) return
     this.#broken = 'another process wrote to it'
@@ -135,7 +136,7 @@ export class JournalWriter {
       message: `the journal ${this.path} was changed by another process while this process held it`,
       changedAnything: 'unknown',
       retryable: false,
-      hint: '`evha lock` shows the other process of this run; end one of the two',
+      hint: advice`${cited('lock')} shows the other process of this run; end one of the two`,
     })
   }
 }
@@ -143,7 +144,7 @@ export class JournalWriter {
 const closed = 'it is closed'
 
 /** The record was not written, so its effect must not begin. */
-export function cannotWrite(path: string, cause: unknown, hint: string): EvhaError {
+export function cannotWrite(path: string, cause: unknown, hint: Advice): EvhaError {
   return new EvhaError(
     {
       kind: 'failed',

@@ -1,5 +1,6 @@
 import { constants, openSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { type Advice, advice, cited } from '../base/advice.ts'
 import { syncDirectory } from '../base/atomic-write.ts'
 import { cannotWrite, JournalWriter, type WriterOptions } from './journal-writer.ts'
 import { lineHash, noPrevious } from './line.ts'
@@ -46,7 +47,11 @@ const nothingYet = { records: [], lines: [], head: noPrevious, goodBytes: 0 }
 export function createJournal(dir: string, header: Body<'header'>, options: WriterOptions = {}): Journal {
   const path = join(dir, journalName)
   const { O_CREAT, O_EXCL } = constants
-  const file = openToAppend(path, O_CREAT | O_EXCL, 'a run is begun once; `evha resume` continues it')
+  const file = openToAppend(
+    path,
+    O_CREAT | O_EXCL,
+    advice`a run is begun once; ${cited('resume')} continues it`,
+  )
   const writer = new JournalWriter(path, file, nothingYet, options)
   try {
     const first = writer.append({ type: 'header', ...header })
@@ -76,7 +81,7 @@ export function openJournal(dir: string, options: WriterOptions = {}): Journal {
   }
 }
 
-function openToAppend(path: string, flags: number, hint: string): number {
+function openToAppend(path: string, flags: number, hint: Advice): number {
   try {
     return openSync(path, constants.O_RDWR | constants.O_APPEND | flags, 0o600)
   } catch (cause) {

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { advice, thenResume } from '../base/advice.ts'
 import { EvhaError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
 import { type Entry, type JournalRecord, recordRefusal } from './record.ts'
@@ -48,7 +49,7 @@ function stringify(record: object): string {
 }
 
 function defect(message: string, cause?: unknown): EvhaError {
-  const hint = 'this is a bug in evha: nothing was written; see the run log, then `evha resume`'
+  const hint = advice`this is a bug in evha: nothing was written; see the run log, ${thenResume}`
   return new EvhaError(
     { kind: 'failed', message, changedAnything: 'unknown', retryable: true, hint },
     cause === undefined ? undefined : { cause },

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import * as z from 'zod'
+import { advice, cited } from '../base/advice.ts'
 import { EvhaError } from '../base/errors.ts'
 import type { Liveness } from './process-identity.ts'
 
@@ -55,7 +56,7 @@ export function locked(owner: LockOwner, liveness: Liveness, path: string): Evha
   const message = `${owner.user} holds the chain ${owner.chain}: ${where}, run ${owner.run}, since ${owner.since}`
   const hint =
     liveness === 'alive'
-      ? `wait for it, watch it with \`evha status ${owner.run}\`, or stop it with \`evha pause ${owner.run}\``
+      ? advice`wait for it, watch it with ${cited('status', { run: owner.run })}, or stop it with ${cited('pause', { run: owner.run })}`
       : `evha cannot see that process from here; once you are sure that it is gone, remove ${path}`
   return new EvhaError({ kind: 'locked', message, changedAnything: 'no', retryable: true, hint })
 }

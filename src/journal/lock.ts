@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { linkSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import { advice, thenTryAgain } from '../base/advice.ts'
 import { syncDirectory } from '../base/atomic-write.ts'
 import { EvhaError, usage } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
@@ -106,7 +107,7 @@ function contend(place: LockLocation, claim: string, self: LockOwner): LockOwner
     message: `the lock ${place.path} keeps changing its holder`,
     changedAnything: 'no',
     retryable: true,
-    hint: 'find out what keeps starting evha for this chain, then try again',
+    hint: advice`find out what keeps starting evha for this chain, ${thenTryAgain}`,
   })
 }
 

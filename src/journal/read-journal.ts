@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { advice, cited } from '../base/advice.ts'
 import { EvhaError, usage } from '../base/errors.ts'
 import { decodeLine, noPrevious } from './line.ts'
 import type { JournalRecord, RecordOf } from './record.ts'
@@ -94,7 +95,7 @@ function headerOf(path: string, records: readonly JournalRecord[]): RecordOf<'he
   if (first === undefined) {
     throw usage(
       `the journal ${path} holds no record: that run ended before it did anything`,
-      'start a new run with `evha migrate RUNBOOK`',
+      advice`start a new run with ${cited('migrate')}`,
     )
   }
   if (first.type !== 'header')
@@ -111,6 +112,6 @@ function damaged(path: string, index: number, why: string): EvhaError {
     message: `line ${index + 1} of the journal ${path} is damaged: ${why}`,
     changedAnything: 'unknown',
     retryable: false,
-    hint: 'do not start or stop a node; keep the file as it is, compare it with a backup or the copies on the hosts, and inspect the hosts with `evha check`',
+    hint: advice`do not start or stop a node; keep the file as it is, compare it with a backup or the copies on the hosts, and inspect the hosts with ${cited('check', { runbook: null })}`,
   })
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
+import { advice, cited } from '../base/advice.ts'
 import { syncDirectory } from '../base/atomic-write.ts'
 import { usage } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
@@ -158,7 +159,7 @@ export function findRun(stateDir: string, run?: string): RunFiles {
     if (newest !== undefined) return newest
     throw usage(
       `there is no run in ${stateDir}`,
-      'begin one with `evha migrate RUNBOOK`, or give --state-dir. `evha adopt RUNBOOK` continues a run of another workstation',
+      advice`begin one with ${cited('migrate')}, or give --state-dir. ${cited('adopt')} continues a run of another workstation`,
     )
   }
   const files = runFiles(stateDir, run)
@@ -167,7 +168,7 @@ export function findRun(stateDir: string, run?: string): RunFiles {
   const hint = known.length === 0 ? 'it has no runs' : `there are ${known.map((one) => one.run).join(', ')}`
   throw usage(
     `there is no run ${run} in ${stateDir}`,
-    `${hint}. If it began on another workstation: \`evha adopt RUNBOOK ${run}\``,
+    advice`${hint}. If it began on another workstation: ${cited('adopt', { run })}`,
   )
 }
 

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../base/advice.ts'
 import { type Command, changes, reads } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
@@ -66,7 +67,7 @@ export async function startDetached(
       message: `${remote.name}: ${job.first.says}: exit ${outcome.exitCode ?? outcome.signal}: ${outcome.stderr.trim().split('\n').at(-1) ?? ''}`,
       changedAnything: 'unknown',
       retryable: true,
-      hint: 'fix what the host reports, then `evha resume`',
+      hint: advice`fix what the host reports, ${thenResume}`,
     })
   return statusIn(remote, job.dir, outcome)
 }

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { advice, cited, textOf } from '../base/advice.ts'
 import type { Command } from '../base/command.ts'
 import { EvhaError, type Failure } from '../base/errors.ts'
 import { shellProgram } from '../base/shell-files.ts'
@@ -137,6 +138,8 @@ function lostFailure(host: string, stands: string): Failure {
     message: `${who}: this process no longer changes anything`,
     changedAnything: 'no',
     retryable: false,
-    hint: '`evha lock` shows who holds the run, and its state; continue there, or take it over with `evha adopt`',
+    hint: textOf(
+      advice`${cited('lock')} shows who holds the run, and its state; continue there, or take it over with ${cited('adopt', { runbook: null })}`,
+    ),
   }
 }

@@ -9,7 +9,7 @@ import type { Approver, Observer } from './observer.ts'
 import type { World } from './world.ts'
 
 export type { Producing } from '../check/producing.ts'
-export type { Finding } from '../step-kit/finding.ts'
+export type { ShownFinding } from '../step-kit/finding.ts'
 
 /** What every command that drives a run needs. */
 export interface DriveOptions {

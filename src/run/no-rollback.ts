@@ -1,3 +1,4 @@
+import { type Advice, advice, cited } from '../base/advice.ts'
 import { type EvhaError, usage } from '../base/errors.ts'
 import type { StateView } from '../machine/decider.ts'
 import type { Procedure } from './procedure.ts'
@@ -7,14 +8,14 @@ export function noRollbackFrom(view: StateView, procedure: Procedure): EvhaError
   return usage(`there is nothing to roll back: ${view.says}`, wayBackFrom(view, procedure))
 }
 
-function wayBackFrom(view: StateView, { noun, hasRollback, worksOn }: Procedure): string {
+function wayBackFrom(view: StateView, { noun, hasRollback, worksOn }: Procedure): Advice {
   if (!hasRollback && worksOn === 'single')
-    return `\`evha abort\` cancels an open ${noun}; \`evha restart RUNBOOK --binary FILE\` or \`--image NAME\` changes the version again`
+    return advice`${cited('abort')} cancels an open ${noun}; ${cited('restart', { binary: 'FILE' })} or \`--image NAME\` changes the version again`
   if (!hasRollback)
-    return `a ${noun} has no rollback; \`evha recover RUNBOOK\` turns a cluster back into a single sequencer`
+    return advice`a ${noun} has no rollback; ${cited('recover')} turns a cluster back into a single sequencer`
   if (view.final && view.outcome?.went === 'back')
-    return 'the chain is back on the single sequencer already; `evha migrate RUNBOOK` begins again'
+    return advice`the chain is back on the single sequencer already; ${cited('migrate')} begins again`
   return view.tags.has('irreversible')
-    ? 'after the finish gate only `evha recover RUNBOOK` turns the cluster back into a single sequencer'
-    : 'the run has not reached its point of no return, so `evha abort` undoes it'
+    ? advice`after the finish gate only ${cited('recover')} turns the cluster back into a single sequencer`
+    : advice`the run has not reached its point of no return, so ${cited('abort')} undoes it`
 }

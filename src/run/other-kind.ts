@@ -1,3 +1,4 @@
+import { advice, cited } from '../base/advice.ts'
 import { usage } from '../base/errors.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
 import type { Procedure } from './procedure.ts'
@@ -13,11 +14,11 @@ export function refuseOtherKind(
   if (worksOn === 'nothing' && newChain === null)
     throw usage(
       `${path} is for an existing chain: its source is ${source.name}`,
-      '`evha init --new` writes a runbook for a new chain; `evha migrate RUNBOOK` migrates an existing chain to a cluster',
+      advice`${cited('init', { new: true })} writes a runbook for a new chain; ${cited('migrate')} migrates an existing chain to a cluster`,
     )
   if (worksOn === 'single' && newChain !== null)
     throw usage(
       `${path} is for a new chain: it has newChain, and no source to migrate from`,
-      '`evha bootstrap RUNBOOK` starts the new chain; for an existing chain write `source` instead of `newChain`',
+      advice`${cited('bootstrap')} starts the new chain; for an existing chain write \`source\` instead of \`newChain\``,
     )
 }

@@ -1,3 +1,4 @@
+import type { Advice } from '../base/advice.ts'
 import type { Producing } from '../check/producing.ts'
 import type { JournalRecord } from '../journal/record.ts'
 import type { RunContext } from '../machine/context.ts'
@@ -40,7 +41,7 @@ export interface Procedure {
   /** The effect of `evha abort` on a run of it, with a placeholder for the source. */
   readonly abortDoes: string
   /** What the operator has to do after a height was signed twice, with a placeholder for the run. */
-  readonly whenSignedTwice: string
+  readonly whenSignedTwice: (run: string) => Advice
   /** In the order of the command line's help. */
   readonly gates: readonly string[]
   readonly steps: Steps

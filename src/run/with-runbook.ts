@@ -1,21 +1,18 @@
 import { resolve } from 'node:path'
+import { type Advice, textOf } from '../base/advice.ts'
 import type { Failure } from '../base/errors.ts'
 import { quote } from '../base/quote.ts'
 import { stateDirOption } from './command-on.ts'
 
 /**
- * A sentence of a step with the runbook's path in place of `RUNBOOK`, so that its command can be pasted. The runbook of
- * a rehearsal is another one. With `stateDir` each such command names that too.
+ * The text of advice with the runbook's path in its commands, so that they can be pasted. With `stateDir` each such
+ * command names that too.
  */
-export function withRunbook(text: string, path: string, stateDir?: string): string {
-  const option = stateDir === undefined ? '' : stateDirOption(stateDir)
-  return text
-    .replace(/\bevha [a-z-]+ RUNBOOK\b[^;`]*?(?=[;`]|[,.] |[,.]?$)/g, (command) => command + option)
-    .replace(/(?<!-)\bRUNBOOK\b/g, () => quote(path))
-}
+export const withRunbook = (one: Advice, path: string, stateDir?: string): string =>
+  textOf(one, { runbook: quote(path), options: stateDir === undefined ? '' : stateDirOption(stateDir) })
 
 /** The same for a failure, which `evha status` repeats in another directory. */
-export const failureWithRunbook = (failure: Failure, path: string, stateDir?: string): Failure => ({
+export const failureWithRunbook = (failure: Failure<Advice>, path: string, stateDir?: string): Failure => ({
   ...failure,
   hint: withRunbook(failure.hint, resolve(path), stateDir),
 })

@@ -10,6 +10,8 @@ export interface DraftNode {
   readonly name: string
   readonly ssh: SshLogin
   readonly address: string
+  /** The source of its address, where `evha init` has chosen it. */
+  readonly addressFrom?: string
   /** The kind of host, and the source of its address. */
   readonly note: string
   readonly rpc?: string

@@ -1,4 +1,5 @@
-import { EvhaError, rethrowIfStopped } from '../base/errors.ts'
+import { type Advice, advice, cited, textOf, withoutWayOn } from '../base/advice.ts'
+import { EvhaError, rethrowIfStopped, withoutHost } from '../base/errors.ts'
 import type { FindingId } from './finding-ids.ts'
 import type { Host } from './step.ts'
 
@@ -15,7 +16,9 @@ export interface Finding {
   /**
    * The command or edit that cures it. It never stops, moves or removes anything, because the node may produce or vote.
    */
-  readonly cure: string
+  readonly cure: Advice
+  /** For code that must tell findings of one id apart, such as the flags that differ. It is never printed. */
+  readonly about?: readonly string[]
   /** What `check --fix` does about it: only changes that can be undone and do not disturb a running node. */
   readonly fix?: Fix
 }
@@ -36,7 +39,7 @@ export interface Fix {
 /** A finding before it is known whether the node of its host produces or votes. */
 export interface RawFinding extends Finding {
   /** The cure for a node that does neither; it may stop, move or remove something. */
-  readonly idleCure?: string
+  readonly idleCure?: Advice
 }
 
 const make =
@@ -54,15 +57,22 @@ export const notes = make('notes')
  * The finding with a second cure that stops, moves or removes something; shown only when the node neither produces nor
  * votes.
  */
-export const whereIdle = (idleCure: string, finding: Finding): RawFinding => ({ ...finding, idleCure })
+export const whereIdle = (idleCure: Advice, finding: Finding): RawFinding => ({ ...finding, idleCure })
 
 /** The finding as it is shown. `idle`: hosts whose node neither produces nor votes. */
 export function chooseCure({ idleCure, ...finding }: RawFinding, idle: ReadonlySet<string>): Finding {
   return idleCure !== undefined && idle.has(finding.host) ? { ...finding, cure: idleCure } : finding
 }
 
-/** The hint of an error without its way on in a run, because `check` has no run. */
-export const cureIn = (hint: string): string => hint.replace(/[,;] then (`evha resume`|try again)$/, '')
+/** A finding as it is printed, also as JSON. */
+export interface ShownFinding extends Omit<Finding, 'cure' | 'about'> {
+  readonly cure: string
+}
+
+export const shown = ({ about: _, ...finding }: Finding, cure = textOf(finding.cure)): ShownFinding => ({
+  ...finding,
+  cure,
+})
 
 /** Returns null when the inspection fails, and adds a finding of that host. An interruption by the operator is passed on. */
 export async function tried<T>(
@@ -74,13 +84,13 @@ export async function tried<T>(
     return await look()
   } catch (thrown) {
     rethrowIfStopped(thrown)
-    const what = thrown.message.replace(`${spec.name}: `, '')
+    const what = withoutHost(spec.name, thrown.message)
     const why = 'evha does not touch a host that it cannot check'
     findings.push(
       blocks('not-checked', spec.name, {
         what,
         why,
-        cure: cureIn(thrown.hint),
+        cure: withoutWayOn(thrown.advice),
         evidence: 'the answer when evha inspected it',
       }),
     )
@@ -101,7 +111,9 @@ export function refuseBlocked(findings: readonly Finding[], listed = false): voi
     message: `${first.host}: ${first.what}: ${first.why}${isOnly ? '' : ` (and ${rest.length} more)`}`,
     changedAnything: 'no',
     retryable: true,
-    hint: isOnly || listed ? first.cure : `${first.cure}; \`evha check RUNBOOK\` shows all findings`,
-    ...(listed && !isOnly ? { also: rest.map(({ host, what, cure }) => `${host}: ${what}; ${cure}`) } : {}),
+    hint: isOnly || listed ? first.cure : advice`${first.cure}; ${cited('check')} shows all findings`,
+    ...(listed && !isOnly
+      ? { also: rest.map(({ host, what, cure }) => `${host}: ${what}; ${textOf(cure)}`) }
+      : {}),
   })
 }

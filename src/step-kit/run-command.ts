@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, onHost, thenResume } from '../base/advice.ts'
 import type { Command } from '../base/command.ts'
 import { EvhaError, rethrowIfStopped } from '../base/errors.ts'
 import type { Finished } from '../remote/remote.ts'
@@ -17,7 +18,7 @@ export async function runCommand(context: CommonContext, host: Host, command: Co
     changedAnything: command.mutates ? 'unknown' : 'no',
     retryable: true,
     hint: hasRun(context)
-      ? '`evha resume` checks the host and continues from there'
+      ? advice`${cited('resume')} checks the host and continues from there`
       : `check ${host.spec.name}, then type the command again`,
   })
 }
@@ -43,7 +44,7 @@ function exactOutput(context: CommonContext, host: Host, command: Command, finis
     message: `${host.spec.name}: ${command.says}: exit ${finished.exitCode ?? finished.signal}${said === '' || command.sensitive ? '' : `: ${said}`}`,
     changedAnything: command.mutates ? 'unknown' : 'no',
     retryable: true,
-    hint: `${mend(said, host)}, then ${hasRun(context) ? '`evha resume`' : 'type the command again'}`,
+    hint: advice`${mend(said, host)}, ${hasRun(context) ? thenResume : 'then type the command again'}`,
   })
 }
 
@@ -54,9 +55,11 @@ export function whyIn(output: string): string {
 }
 
 /** What to do on the host about its message, when the disk is the reason. */
-export function mend(said: string, { spec }: Host): string {
-  if (/No space left on device|Disk quota exceeded/.test(said)) return `make room on ${spec.name}: df -h`
-  if (/Read-only file system/.test(said)) return `make it writable on ${spec.name}: findmnt -O ro`
+export function mend(said: string, { spec }: Host): Advice {
+  if (/No space left on device|Disk quota exceeded/.test(said))
+    return advice`make room ${onHost(spec.name, 'df -h')}`
+  if (/Read-only file system/.test(said))
+    return advice`make it writable ${onHost(spec.name, 'findmnt -O ro')}`
   return 'fix what the host reports'
 }
 
@@ -102,7 +105,7 @@ export async function unlessUnread<T>(look: () => Promise<T>): Promise<T | null>
 }
 
 /** A step did what it could, without success. */
-export function stuck(message: string, hint = 'check the named host, then `evha resume`'): EvhaError {
+export function stuck(message: string, hint = advice`check the named host, ${thenResume}`): EvhaError {
   return new EvhaError({ kind: 'failed', message, changedAnything: 'yes', retryable: true, hint })
 }
 
@@ -113,7 +116,7 @@ export function contradiction(message: string): EvhaError {
     message,
     changedAnything: 'unknown',
     retryable: false,
-    hint: 'do not start a node; read `evha report`, compare the named hosts, then choose between `evha abort` and `evha recover RUNBOOK`',
+    hint: advice`do not start a node; read ${cited('report')}, compare the named hosts, then choose between ${cited('abort')} and ${cited('recover')}`,
   })
 }
 

@@ -1,5 +1,6 @@
 // Where a member's execution client answers wallets.
 
+import { advice, andThen, evha, ifSo, onHost } from '../base/advice.ts'
 import { reads, script } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
@@ -110,7 +111,7 @@ export function walletFindings(host: string, process: ClientProcess, proxies: nu
       blocks('client-call-limit', host, {
         what: `its execution client takes ${limit} calls at once, and the proxies and its node need ${needed}`,
         why: 'busy wallets could fill the client, and its node would then stop taking blocks',
-        cure: `evha restart RUNBOOK --client-flag rpc.max-connections=${Math.max(needed, usualLimit)}`,
+        cure: evha('restart', { 'client-flag': `rpc.max-connections=${Math.max(needed, usualLimit)}` }),
         evidence: `${limitFlags[0]} ${limit}`,
       }),
     )
@@ -119,7 +120,7 @@ export function walletFindings(host: string, process: ClientProcess, proxies: nu
       warns('client-api-exposed', host, {
         what: 'the WebSocket of its execution client takes admin calls, so evha installs no forwarder for it',
         why: 'the proxy cannot filter a WebSocket; a forwarder from before offers those calls to anybody',
-        cure: 'evha restart RUNBOOK --client-flag ws.api=eth,net,web3',
+        cure: evha('restart', { 'client-flag': 'ws.api=eth,net,web3' }),
         evidence: `--ws.api ${process.flags.get('--ws.api')}`,
       }),
     )
@@ -130,7 +131,7 @@ const socketsRefused = (name: string): Finding =>
   notes('traffic-port-closed', name, {
     what: 'its execution client offers WebSockets, and the proxies refuse them',
     why: "in a WebSocket `finalized` and `safe` are the client's own, and name blocks that are not on DA",
-    cure: 'if wallets need them in spite of that, write traffic.webSockets: true into the runbook, then: evha check RUNBOOK --fix',
+    cure: advice`if wallets need them in spite of that, write traffic.webSockets: true into the runbook, ${andThen(ifSo(evha('check', { fix: true })))}`,
     evidence: 'its process has --ws, and the runbook has no traffic.webSockets',
   })
 
@@ -150,7 +151,7 @@ export async function clientFindings(
   const why = 'the proxy refuses a WebSocket with status 503 while no follower takes it'
   if (!process.flags.has('--ws')) {
     const what = 'WebSockets at the proxy do not work through it, because its execution client offers none'
-    const cure = 'if wallets need them: evha restart RUNBOOK --client-flag ws'
+    const cure = advice`if wallets need them: ${ifSo(evha('restart', { 'client-flag': 'ws' }))}`
     return [
       ...found,
       notes('traffic-port-closed', name, { what, why, cure, evidence: 'its process has no --ws' }),
@@ -161,7 +162,7 @@ export async function clientFindings(
   const { kind } = await exchange(() => host.remote.tunnel(forwarder), ask)
   if (kind === 'answer') return found
   const what = `its forwarder for WebSockets gets no answer from the execution client on ${hostPort(socket.host, socket.port)}`
-  const cure = `read why on ${name}: journalctl -u 'evha-forward-*'. To restart the clients: evha restart RUNBOOK --client-flag ws`
+  const cure = advice`read why ${onHost(name, "journalctl -u 'evha-forward-*'")}. To restart the clients: ${evha('restart', { 'client-flag': 'ws' })}`
   return [
     ...found,
     warns('traffic-port-closed', name, { what, why, cure, evidence: `a request through it: ${kind}` }),

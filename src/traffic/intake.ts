@@ -1,3 +1,4 @@
+import { advice, cited } from '../base/advice.ts'
 import { duration } from '../base/time-words.ts'
 import { readBlock } from '../chain/blocks.ts'
 import {
@@ -277,7 +278,7 @@ class Hold {
     if (ageMs >= holdMs && this.#stopping.insists !== true)
       throw stuck(
         `the hold at the proxies ended after ${duration(holdMs)}, before the last transactions were in a block; evha has stopped no node`,
-        '`evha resume` tries again',
+        advice`${cited('resume')} tries again`,
       )
     if (ageMs >= holdMs / 4) await this.begin()
   }

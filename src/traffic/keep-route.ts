@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../base/advice.ts'
 import { rethrowIfStopped } from '../base/errors.ts'
 import { hostPort } from '../base/host-port.ts'
 import { duration } from '../base/time-words.ts'
@@ -56,7 +57,7 @@ async function installProxy(context: NodesContext, scene: RouteScene, proxy: Hos
   const haproxy = await haproxyOn(context, proxy)
   const unfit = haproxyFindings(name, haproxy, scene.route.forWallets).find(({ level }) => level === 'blocks')
   if (unfit !== undefined)
-    throw stuck(`${name}: ${unfit.what}`, `on ${name} ${unfit.cure}; then \`evha resume\``)
+    throw stuck(`${name}: ${unfit.what}`, advice`on ${name} ${unfit.cure}; ${thenResume}`)
   const [drift] = await proxyDrift(context, scene, proxy, haproxy)
   if (drift === undefined) return
   context.tell(`${name}: ${drift.what}; installing it`, 'detail')
@@ -69,7 +70,7 @@ async function installProxy(context: NodesContext, scene: RouteScene, proxy: Hos
   if (runs === null)
     throw stuck(
       `${name}: the proxy does not start with its new configuration`,
-      `read why on ${name}: \`journalctl -u ${drift.unit}\`; then \`evha resume\``,
+      advice`read why on ${name}: \`journalctl -u ${drift.unit}\`; ${thenResume}`,
     )
 }
 
@@ -88,7 +89,7 @@ export async function keepRoute(context: NodesContext, nextLeader?: string): Pro
     ),
   )
   refuseBlocked(
-    found.flat().map((one) => ({ ...one, cure: `${one.cure}; then \`evha resume\`` })),
+    found.flat().map((one) => ({ ...one, cure: advice`${one.cure}; ${thenResume}` })),
     true,
   )
 }
@@ -113,10 +114,7 @@ export async function tryHold(context: NodesContext): Promise<void> {
   if (route === null || route.forWallets || context.dryRun) return
   await onEach(proxiesOf(context), async (proxy) => {
     const refuse = (why: string) =>
-      stuck(
-        `${proxy.spec.name}: ${why}`,
-        '`evha check RUNBOOK` says what the proxy lacks; then `evha resume`',
-      )
+      stuck(`${proxy.spec.name}: ${why}`, advice`${cited('check')} says what the proxy lacks; ${thenResume}`)
     const to = { host: route.listen.host || '127.0.0.1', port: route.listen.port }
     const ask = () =>
       exchange(() => proxy.remote.tunnel(to), {

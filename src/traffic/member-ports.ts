@@ -1,6 +1,7 @@
 // Raft has no authentication, so each guard admits only members to its port.
 
 import { isIP } from 'node:net'
+import { evha } from '../base/advice.ts'
 import { type Command, changes, reads, script } from '../base/command.ts'
 import { rethrowIfStopped } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
@@ -87,7 +88,7 @@ export async function portFindings(context: NodesContext): Promise<Finding[]> {
     const finding = warns('member-ports', host.spec.name, {
       what: `${what}; the fix shuts out ${(await shutOutBy(context, host, members)) || 'nobody who is connected now'}`,
       why: 'Raft has no authentication: anybody who reaches its port can stop the chain',
-      cure: 'evha check RUNBOOK --fix',
+      cure: evha('check', { fix: true }),
       evidence: `${listPath(host)} is missing or differs`,
     })
     return { ...finding, fix: { commands: [admit(host, members).argv], undo: `rm ${listPath(host)}` } }

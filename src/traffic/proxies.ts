@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../base/advice.ts'
 import type { Command } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
 import { WhyNot } from '../base/why-not.ts'
@@ -33,7 +34,7 @@ export async function tellProxy(
   if (!(status instanceof WhyNot)) return status
   throw stuck(
     `${proxy.spec.name}: its proxy does not take a command: ${status.why}`,
-    '`evha check RUNBOOK --fix` installs the proxy again; then `evha resume`',
+    advice`${cited('check', { fix: true })} installs the proxy again; ${thenResume}`,
   )
 }
 

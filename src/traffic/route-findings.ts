@@ -1,3 +1,4 @@
+import { advice, andThen, evha } from '../base/advice.ts'
 import { reads, script, sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { isPrivate } from '../evnode/config/listeners.ts'
@@ -109,7 +110,7 @@ async function retiredFindings(context: NodesContext, host: Host): Promise<Findi
   const finding = warns('proxy-retired', spec.name, {
     what: 'it has a proxy that the runbook does not use',
     why: 'evha does not hold its requests before a node stops, so those transactions may be lost',
-    cure: 'point your users at the other proxies, then: evha check RUNBOOK --fix',
+    cure: advice`point your users at the other proxies, ${andThen(evha('check', { fix: true }))}`,
     evidence: `${path} exists`,
   })
   const commands = [
@@ -160,7 +161,7 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
     ...(isDue ? blocks : notes)('route-not-installed', host.spec.name, {
       what,
       why,
-      cure: 'evha check RUNBOOK --fix',
+      cure: evha('check', { fix: true }),
       evidence: `systemctl cat ${unit}`,
     }),
     fix: {
@@ -181,7 +182,7 @@ export const noListener = (
     ? (isDue ? warns : blocks)('not-checked', everyNode, {
         what: 'not checked: no node shows its ports',
         why: 'evha needs them to judge the proxies',
-        cure: 'evha check RUNBOOK',
+        cure: evha('check'),
         evidence: 'no node runs, or its sockets cannot be read',
       })
     : blocks('traffic-port-closed', source.spec.name, {

@@ -1,7 +1,6 @@
 // What check concludes from the notes of the members' guards.
 import { expect, test } from 'vitest'
-import { judge } from '../../src/check/verdict.ts'
-import { type Changes, foundWith, is, noBlock, on, snapshotWith } from './snapshot.ts'
+import { type Changes, foundWith, is, judged, noBlock, on, snapshotWith } from './snapshot.ts'
 
 const dropIn = '/etc/systemd/system/ev-node.service.d/94-evha-guard.conf'
 const notes = (node: number | '*', values: Changes) =>
@@ -40,7 +39,7 @@ test.each<[string, readonly Changes[], readonly string[]]>([
 })
 
 test('a chain that waits for the clock is told until when, and no other cure', () => {
-  const { cause, findings } = judge(
+  const { cause, findings } = judged(
     snapshotWith(noBlock, is(2, 'crashing'), notes(1, waits), notes(3, waits)),
   )
   expect(cause).toMatchObject({
@@ -53,7 +52,7 @@ test('a chain that waits for the clock is told until when, and no other cure', (
 })
 
 test('a restored cluster is told how far DA is ahead, and what to type', () => {
-  expect(judge(snapshotWith(noBlock, restored)).cause).toMatchObject({
+  expect(judged(snapshotWith(noBlock, restored)).cause).toMatchObject({
     id: 'chain-gone-back',
     what: expect.stringContaining('DA is 35 blocks ahead'),
     cure: expect.stringMatching(/^evha recover RUNBOOK/),

@@ -3,11 +3,10 @@ import { expect, test } from 'vitest'
 import { endpointAt } from '../../src/chain/da/places.ts'
 import { lossRows } from '../../src/check/host-loss.ts'
 import { summaryOfText } from '../../src/check/inspect/standing.ts'
-import { judge } from '../../src/check/verdict.ts'
 import { hasOtherPublicClient } from '../../src/host/client/process.ts'
-import { clusterReport } from '../../src/operate/check/cluster-report.ts'
+import { clusterReport, shownReport } from '../../src/operate/check/cluster-report.ts'
 import { checkText } from '../../src/ui/text/check.ts'
-import { type Changes, clusterWith, is, on, snapshotWith } from './snapshot.ts'
+import { type Changes, clusterWith, is, judged, on, snapshotWith } from './snapshot.ts'
 
 const addresses = Object.fromEntries([1, 2, 3].map((k) => [`nodes.${k - 1}.spec.address`, `10.0.0.${k}`]))
 
@@ -82,7 +81,12 @@ test.each<[string, readonly string[], readonly string[], readonly string[], read
 test('check shows the table at a terminal too, and leaves it out when a DA node is unknown', () => {
   const textOf = (...changes: readonly Changes[]) => {
     const snapshot = snapshotWith(...changes)
-    return checkText(clusterReport(clusterWith(), snapshot, judge(snapshot)), 80, undefined, true)
+    return checkText(
+      shownReport(clusterReport(clusterWith(), snapshot, judged(snapshot))),
+      80,
+      undefined,
+      true,
+    )
   }
   expect(textOf()).toMatch(/if a host is lost +host +blocks +finality +users' address\n +node-1 +continue/)
   expect(textOf(on(2, { da: { unknown: 'no answer' } }))).not.toContain('if a host is lost')
@@ -92,7 +96,7 @@ test("a full node on a member's host is lost with it, whether evha has seen it o
   const lost = /node-2 +continue +continues +its full node FAILS.*ask the full node on node-2/s
   const cluster = { ...clusterWith('edge'), nodes: snapshotWith(addresses).nodes.map(({ spec }) => spec) }
   const seen = snapshotWith(on(2, { 'settings.hasFullNode': true }))
-  expect(clusterReport(cluster, seen, judge(seen)).facts.join('\n')).toMatch(lost)
+  expect(clusterReport(cluster, seen, judged(seen)).facts.join('\n')).toMatch(lost)
 
   const places = all.map((member) => ({ member, host: '127.0.0.1', isLocal: false }))
   const hosts = cluster.nodes
@@ -113,7 +117,7 @@ test.each([
 })
 
 const findingOf = (id: string, ...changes: readonly Changes[]) =>
-  judge(snapshotWith(addresses, ...changes)).findings.find((one) => one.id === id)
+  judged(snapshotWith(addresses, ...changes)).findings.find((one) => one.id === id)
 
 const daOnLostHost = [
   is(1, 'lost'),
@@ -187,8 +191,8 @@ test('while submissions are overdue, check names the included heights that are f
     'These included heights are false: 763 on node-1. ',
   )
   expect(findingOf('da-not-submitted', overdue)?.what).not.toContain('false')
-  expect(judge(snapshotWith({ 'daHeights.progress': progress })).findings).toEqual(
-    judge(snapshotWith()).findings,
+  expect(judged(snapshotWith({ 'daHeights.progress': progress })).findings).toEqual(
+    judged(snapshotWith()).findings,
   )
 })
 

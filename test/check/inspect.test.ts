@@ -7,14 +7,13 @@ import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts
 import { inspectSettings } from '../../src/check/inspect/settings.ts'
 import { inspectStanding, staysUp, summaryOf, summaryOfText } from '../../src/check/inspect/standing.ts'
 import { NotChecked } from '../../src/check/measured.ts'
-import { judge } from '../../src/check/verdict.ts'
 import type { MemberStatus } from '../../src/cluster/members.ts'
 import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
 import { type LogEvent, readLog } from '../../src/evnode/log/logs.ts'
 import type { CommonContext, Host, NodesContext } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
 import { type Answer, recording } from '../remote/recording.ts'
-import { is, on, snapshotWith } from './snapshot.ts'
+import { is, judged, on, snapshotWith } from './snapshot.ts'
 
 /** Three members at these heights. `hashOf` is null for a block that node-3 does not serve. */
 function compared(
@@ -166,7 +165,7 @@ test('a changed host key is no lost host: its finding has the cure of the login'
     signal: new AbortController().signal,
   } as unknown as NodesContext
   const [seen] = (await inspectStanding(context)).nodes
-  const { findings } = judge(snapshotWith(is(1, 'lost'), on(1, { status: seen?.status })))
+  const { findings } = judged(snapshotWith(is(1, 'lost'), on(1, { status: seen?.status })))
   expect(findings.filter((one) => one.host === 'node-1' && one.id !== 'no-proxy')).toMatchObject([
     { level: 'blocks', what: 'not checked: its key has CHANGED', cure: 'ssh-keygen -R a' },
   ])
@@ -186,7 +185,7 @@ test.each([
   const lines = secondsAgo.map((ago) => `${nowSeconds - ago}.000000 node-2 evha-guard[7]: evha: ${said}`)
   const log = on(2, { log: { value: summaryOf(readLog(lines.join('\n'))) } })
   for (const state of ['waiting', 'crashing', 'restarted', 'stuck'] as const)
-    expect(judge(snapshotWith(is(2, state), log)).cause?.cure).toMatch(cure)
+    expect(judged(snapshotWith(is(2, state), log)).cause?.cure).toMatch(cure)
 })
 
 test.each([
@@ -212,7 +211,7 @@ test.each([
     'ev-node.service: Main process exited, code=exited, status=2',
   ]
   const log = summaryOfText(lines.map((line) => `1800000000.0 host testapp[1]: ${line}`).join('\n'))
-  const { cause } = judge(snapshotWith(is(2, 'restarted'), on(2, { log: { value: log } })))
+  const { cause } = judged(snapshotWith(is(2, 'restarted'), on(2, { log: { value: log } })))
   expect(cause?.evidence).toMatch(evidence)
   expect(cause?.cure).toMatch(cure)
 })
@@ -221,7 +220,7 @@ test('a member that is too busy to show its settings is not sent to a repair', a
   const causeAfter = async (answer: Answer) => {
     const host = { spec: { ...nodeIn('/x'), name: 'node-1' }, remote: recording('node-1', () => answer) }
     const settings = await inspectSettings({ run: '' } as CommonContext, host)
-    return judge(snapshotWith(on(1, { settings }))).cause
+    return judged(snapshotWith(on(1, { settings }))).cause
   }
   const message = 'no SSH session was free in time'
   const busy = await causeAfter({ kind: 'unknown', why: 'timeout', message, durationMs: 0 })

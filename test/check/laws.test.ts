@@ -1,5 +1,6 @@
 // What holds for every snapshot.
 import { expect, test } from 'vitest'
+import { textOf } from '../../src/base/advice.ts'
 import { producingIn } from '../../src/check/producing.ts'
 import type { Snapshot } from '../../src/check/snapshot.ts'
 import { judge, judgeChain } from '../../src/check/verdict.ts'
@@ -67,8 +68,9 @@ test('whatever is wrong with the members: one cause, whose fix is neither refuse
     for (const { host, cure, fix } of findings) {
       const others = roster.voting.filter(({ spec }) => spec.name !== host)
       // A repair refuses without a quorum of the others.
-      if (cure.startsWith('evha repair')) expect(others.length, name).toBeGreaterThanOrEqual(roster.quorum)
-      if (cure.startsWith('evha check')) expect(fix, name).toBeDefined()
+      if (textOf(cure).startsWith('evha repair'))
+        expect(others.length, name).toBeGreaterThanOrEqual(roster.quorum)
+      if (textOf(cure).startsWith('evha check')) expect(fix, name).toBeDefined()
     }
     // A slow host is never called lost, and never sent to a recovery.
     const slow = name.split(',').flatMap((one, k) => (one === 'slow' ? [`node-${k + 1}`] : []))

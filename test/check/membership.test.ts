@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { textOf } from '../../src/base/advice.ts'
 import { membershipFindings } from '../../src/check/rules/membership.ts'
 import { judge } from '../../src/check/verdict.ts'
 import { membersInSnapshots } from '../../src/evnode/store/raft-members.ts'
@@ -14,7 +15,7 @@ const told = (...lists: readonly (readonly number[])[]) =>
   membershipFindings(
     runbook,
     lists.map((list, i) => ({ by: `node-${i + 1}`, members: list.map(member) })),
-  ).map(({ level, host, what, cure }) => `${level} ${host}: ${what}; ${cure}`)
+  ).map(({ level, host, what, cure }) => `${level} ${host}: ${what}; ${textOf(cure)}`)
 
 test('the Raft state of every node agrees with the runbook', () => {
   expect(told([1, 2, 3], [1, 2, 3], [1, 2, 3])).toEqual([])

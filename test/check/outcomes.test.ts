@@ -3,14 +3,13 @@
 import { expect, test, vi } from 'vitest'
 import { inspectOutcomes, isBad } from '../../src/check/inspect/outcomes.ts'
 import { rosterOf } from '../../src/check/roster.ts'
-import { judge } from '../../src/check/verdict.ts'
-import { clusterReport } from '../../src/operate/check/cluster-report.ts'
+import { clusterReport, shownReport } from '../../src/operate/check/cluster-report.ts'
 import { fixableNow } from '../../src/operate/check/fix.ts'
 import { blocks } from '../../src/step-kit/finding.ts'
 import type { NodesContext } from '../../src/step-kit/step.ts'
 import { checkText } from '../../src/ui/text/check.ts'
 import { recording } from '../remote/recording.ts'
-import { type Changes, clusterWith, foundWith, is, on, snapshotWith } from './snapshot.ts'
+import { type Changes, clusterWith, foundWith, is, judged, on, snapshotWith } from './snapshot.ts'
 
 /** So many blocks, with this time before each. */
 type Stretch = readonly [count: number, ms: number]
@@ -56,7 +55,7 @@ async function paceOf(stretches: readonly Stretch[], life: Life = {}) {
   const outcomes = await inspectOutcomes(context, roster, { blockTimeMs: 1_000, mayRest }).finally(() =>
     vi.unstubAllEnvs(),
   )
-  const { findings, state } = judge({ ...snapshot, outcomes })
+  const { findings, state } = judged({ ...snapshot, outcomes })
   return { finding: findings.find(({ id }) => id === 'blocks-slow'), state, read, outcomes }
 }
 
@@ -167,21 +166,21 @@ test.each<[string, readonly Changes[], string, RegExp]>([
   ],
 ])('the first command when a proxy %s', (_, changes, id, cure) => {
   const snapshot = snapshotWith(...changes)
-  const verdict = judge(snapshot)
+  const verdict = judged(snapshot)
   expect(verdict).toMatchObject({ state: 'degraded', cause: { id, cure: expect.stringMatching(cure) } })
-  expect(checkText(clusterReport(clusterWith(), snapshot, verdict), 200, undefined, true)).toMatch(
-    /^ {2}BAD +proxy-1: its proxy serves no request/,
-  )
+  expect(
+    checkText(shownReport(clusterReport(clusterWith(), snapshot, verdict)), 200, undefined, true),
+  ).toMatch(/^ {2}BAD +proxy-1: its proxy serves no request/)
 })
 
 test('no hand-over is printed beside a bare majority', () => {
-  const { findings } = judge(snapshotWith(unserved('node-1'), closedLink, is(2, 'stopped')))
+  const { findings } = judged(snapshotWith(unserved('node-1'), closedLink, is(2, 'stopped')))
   expect(findings.find(({ id }) => id === 'users-unserved')?.cure).toBe('open the port')
 })
 
 test('a running member without its store is no spare vote', () => {
   expect(
-    judge(snapshotWith(on(3, { 'settings.missingFiles': ['store', 'file genesis.json'] }))),
+    judged(snapshotWith(on(3, { 'settings.missingFiles': ['store', 'file genesis.json'] }))),
   ).toMatchObject({
     state: 'degraded',
     spare: 0,
@@ -195,7 +194,7 @@ test('a running member without its store is no spare vote', () => {
 test('a file of which the guard has a copy is restored before its member is repaired', () => {
   const lost = on(3, { lostFiles: { value: [{ loss: 'cut', path: '/etc/default/node' }] } })
   for (const changes of [[lost], [lost, is(3, 'crashing')]])
-    expect(judge(snapshotWith(...changes))).toMatchObject({
+    expect(judged(snapshotWith(...changes))).toMatchObject({
       spare: 0,
       cause: { id: 'start-files-lost', cure: expect.stringMatching(/^evha check RUNBOOK --fix/), fix: {} },
     })
@@ -203,7 +202,7 @@ test('a file of which the guard has a copy is restored before its member is repa
 
 test('no other fix of that host is applied before the restore', () => {
   const lost = on(3, { lostFiles: { value: [{ loss: 'cut', path: '/etc/default/node' }] } })
-  const { findings } = judge(
+  const { findings } = judged(
     snapshotWith(lost, ...[2, 3].map((k) => on(k, { 'settings.guardDrift': '/guard.sh' }))),
   )
   expect(
@@ -214,7 +213,7 @@ test('no other fix of that host is applied before the restore', () => {
 })
 
 test('a lost permit is never restored from a copy', () => {
-  const { cause } = judge(
+  const { cause } = judged(
     snapshotWith(on(3, { lostFiles: { value: [{ loss: 'permit', path: '/p/raft' }] } })),
   )
   expect([cause?.cure, cause?.fix]).toEqual(['evha repair RUNBOOK node-3', undefined])
@@ -222,7 +221,9 @@ test('a lost permit is never restored from a copy', () => {
 
 test('the printed hand-over passes over a member with a fault', () => {
   const faulty = on(1, { 'settings.guard.fault': 'da' })
-  expect(judge(snapshotWith(unserved('node-1', 'node-2'), closedLink, faulty)).cause?.cure).toMatch(/node-2$/)
+  expect(judged(snapshotWith(unserved('node-1', 'node-2'), closedLink, faulty)).cause?.cure).toMatch(
+    /node-2$/,
+  )
 })
 
 test('an outcome that was not measured is not good', () => {

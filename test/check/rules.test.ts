@@ -1,9 +1,9 @@
 // Each fault of a cluster, on a recorded snapshot.
 import { expect, test } from 'vitest'
 import { producingIn } from '../../src/check/producing.ts'
-import { judge, lastCheckAfter } from '../../src/check/verdict.ts'
+import { lastCheckAfter } from '../../src/check/verdict.ts'
 import { clusterReport } from '../../src/operate/check/cluster-report.ts'
-import { type Changes, clusterWith, foundWith, is, noBlock, on, snapshotWith } from './snapshot.ts'
+import { type Changes, clusterWith, foundWith, is, judged, noBlock, on, snapshotWith } from './snapshot.ts'
 
 const { atMs } = snapshotWith()
 const dayMs = 86_400_000
@@ -35,7 +35,7 @@ const oldChain = {
 }
 
 test('the recorded cluster is healthy', () => {
-  expect(judge(snapshotWith())).toMatchObject({
+  expect(judged(snapshotWith())).toMatchObject({
     state: 'healthy',
     spare: 1,
     cause: null,
@@ -331,7 +331,7 @@ test.each<[string, readonly Changes[], string, string, RegExp]>([
   ],
   ['a member is stopped', [is(1, 'stopped')], 'degraded', 'member-stopped', /^evha repair RUNBOOK node-1$/],
 ])('the cause and the first command: %s', (_, changes, state, id, cure) => {
-  expect(judge(snapshotWith(...changes))).toMatchObject({
+  expect(judged(snapshotWith(...changes))).toMatchObject({
     state,
     cause: { id, cure: expect.stringMatching(cure) },
   })
@@ -343,7 +343,7 @@ test('check says how long the funds last, when a token expires, and what it has 
     on(3, { 'da.token.endsMs': Date.parse('2027-03-01T00:00:00Z') }),
     { 'chains.skipped': 7 },
   )
-  expect(Object.fromEntries(clusterReport(clusterWith(), snapshot, judge(snapshot)).facts)).toMatchObject({
+  expect(Object.fromEntries(clusterReport(clusterWith(), snapshot, judged(snapshot)).facts)).toMatchObject({
     'DA funds last': 'not measured yet; at most 9 days (node-2)',
     'DA token expires': '2027-03-01 00:00:00 UTC (node-3)',
     compared:
@@ -413,7 +413,7 @@ test.each<[readonly Changes[], string, string]>([
 })
 
 test('a member that ends at each start has its error named, with the cure', () => {
-  const { cause } = judge(
+  const { cause } = judged(
     snapshotWith(is('*', 'crashing'), on('*', { 'log.error': 'local bind address is not advertisable' })),
   )
   expect(cause?.what).toContain('raft.raft_addr is a wildcard')
@@ -430,7 +430,7 @@ test('a leader that makes blocks behind a cut RPC port is not called down, and n
       ...more,
     )
   for (const snapshot of [cut('closed', 53), cut('timeout', 54)]) {
-    const { cause, findings } = judge(snapshot)
+    const { cause, findings } = judged(snapshot)
     expect(cause).toMatchObject({
       id: 'not-checked',
       host: 'node-3',
@@ -440,5 +440,5 @@ test('a leader that makes blocks behind a cut RPC port is not called down, and n
     expect(producingIn(snapshot).says).not.toContain('not voting')
   }
   const [frozen, replaced] = [cut('timeout', 53), cut('closed', 53, on(1, { 'log.produced': 54 }))]
-  for (const snapshot of [frozen, replaced]) expect(judge(snapshot).cause?.id).toBe('member-silent')
+  for (const snapshot of [frozen, replaced]) expect(judged(snapshot).cause?.id).toBe('member-silent')
 })

@@ -5,6 +5,7 @@ import { expect } from 'vitest'
 import type { Cluster } from '../../src/check/host-loss.ts'
 import type { Snapshot } from '../../src/check/snapshot.ts'
 import { judge } from '../../src/check/verdict.ts'
+import { shown } from '../../src/step-kit/finding.ts'
 
 const text = readFileSync(join(import.meta.dirname, 'healthy.json'), 'utf8')
 
@@ -25,6 +26,13 @@ export function snapshotWith(...all: readonly Changes[]): Snapshot {
   const snapshot = JSON.parse(text) as Tree
   for (const [path, value] of all.flatMap(Object.entries)) set(snapshot, path.split('.'), value)
   return snapshot as unknown as Snapshot
+}
+
+/** The verdict with its cures as text. */
+export function judged(snapshot: Snapshot) {
+  const { findings, cause, ...verdict } = judge(snapshot)
+  const all = findings.map((one) => shown(one))
+  return { ...verdict, findings: all, cause: all.find((_, k) => findings[k] === cause) ?? null }
 }
 
 /** What the runbook of that cluster says, with these proxies. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { changesBetween } from '../../src/cli/commands/watch-check.ts'
-import type { CheckReport, Finding } from '../../src/run/api.ts'
+import type { CheckReport, ShownFinding } from '../../src/run/api.ts'
 
-const report = (...findings: Finding[]): CheckReport => ({
+const report = (...findings: ShownFinding[]): CheckReport => ({
   version: 1,
   chain: 'lab-chain',
   ok: !findings.some(({ level }) => level === 'blocks'),
@@ -10,7 +10,7 @@ const report = (...findings: Finding[]): CheckReport => ({
   facts: [],
   findings,
 })
-const finding = (level: Finding['level'], what: string): Finding => ({
+const finding = (level: ShownFinding['level'], what: string): ShownFinding => ({
   id: 'member-stopped',
   level,
   host: 'node-2',

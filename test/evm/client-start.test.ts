@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { clientStart, clientStartedMs, startFindings } from '../../src/evm/client-start.ts'
 import { clientProcess, findClients, publishedPort } from '../../src/host/client/process.ts'
-import { blocks } from '../../src/step-kit/finding.ts'
+import { blocks, shown } from '../../src/step-kit/finding.ts'
 import { poolRows } from '../../src/steps/migrate/gates/join-pools.ts'
 import { locally } from '../host/locally.ts'
 
@@ -20,6 +20,9 @@ const memory = (threshold: string) => [
 ]
 const slots = 'with --txpool.max-account-slots 1000'
 const at = (port: number) => ({ engineUrl: `http://127.0.0.1:${port}` })
+
+const shownFindings = (...given: Parameters<typeof startFindings>) =>
+  startFindings(...given).map((one) => shown(one))
 
 test('reports for each client whether a crash loses its newest blocks, and reads no secret', () => {
   const back = '--engine.always-process-payload-attributes-on-canonical-head'
@@ -50,7 +53,7 @@ test('reports for each client whether a crash loses its newest blocks, and reads
     { keepsHead: false, goesBack: false, hearsAtOnce: false, poolChanges: [slots] },
     null,
   ])
-  expect(startFindings({ 'node-2': clientStart(stdout, at(61003)) })[0]).toMatchObject({
+  expect(shownFindings({ 'node-2': clientStart(stdout, at(61003)) })[0]).toMatchObject({
     level: 'warns',
     cure: `start ev-reth ${slots}. One restart sets all missing flags: evha restart RUNBOOK ${[
       back.slice(2),
@@ -62,7 +65,7 @@ test('reports for each client whether a crash loses its newest blocks, and reads
       .map((flag) => `--client-flag ${flag}`)
       .join(' ')}`,
   })
-  expect(startFindings({ 'node-2': clientStart(stdout, at(61002)) })[0]?.cure).toContain(
+  expect(shownFindings({ 'node-2': clientStart(stdout, at(61002)) })[0]?.cure).toContain(
     ' --client-flag txpool.minimum-priority-fee= ',
   )
 })
@@ -78,9 +81,9 @@ test("a client's start is that of its process", () => {
 })
 
 test('check says what a crash of a client costs', () => {
-  expect(startFindings({})).toEqual([])
+  expect(shownFindings({})).toEqual([])
   expect(
-    startFindings({ 'node-1': { keepsHead: true, goesBack: true, hearsAtOnce: true }, 'node-2': null }),
+    shownFindings({ 'node-1': { keepsHead: true, goesBack: true, hearsAtOnce: true }, 'node-2': null }),
   ).toMatchObject([
     {
       level: 'notes',
@@ -94,7 +97,7 @@ test('check says what a crash of a client costs', () => {
 
 test('each client that lacks a setting gets one note, and an unseen client gets none', () => {
   const good = { keepsHead: true, goesBack: true, hearsAtOnce: true }
-  const found = startFindings({
+  const found = shownFindings({
     'node-1': { ...good, keepsHead: false },
     'node-2': { keepsHead: false, goesBack: false, hearsAtOnce: false },
   })
@@ -107,7 +110,7 @@ test('each client that lacks a setting gets one note, and an unseen client gets 
 
 test('the flags with which a crash keeps a member out can block, and no others', () => {
   const worst = { keepsHead: false, goesBack: false, hearsAtOnce: false, unwinds: true } as const
-  const found = startFindings({ 'node-1': { ...worst, poolChanges: [slots] } }, blocks)
+  const found = shownFindings({ 'node-1': { ...worst, poolChanges: [slots] } }, blocks)
   expect(found.flatMap(({ level, id }) => (level === 'blocks' ? id : []))).toEqual([
     'client-cannot-go-back',
     'client-unwinds',
@@ -117,7 +120,7 @@ test('the flags with which a crash keeps a member out can block, and no others',
 
 test('a client that unwinds gets a warning, and no fix asks for that flag', () => {
   const start = { keepsHead: true, goesBack: false, hearsAtOnce: true }
-  const found = startFindings({ 'node-1': start, 'node-2': { ...start, unwinds: true } })
+  const found = shownFindings({ 'node-1': start, 'node-2': { ...start, unwinds: true } })
   expect(found.filter(({ cure }) => cure.includes('unwind'))).toMatchObject([
     {
       id: 'client-unwinds',

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { textOf } from '../../src/base/advice.ts'
 import { explainError } from '../../src/evnode/log/errors.ts'
 import { fixture } from './fixture.ts'
 
@@ -16,7 +17,7 @@ test('there are recorded errors to explain', () => {
 test.each(recorded)('%s is explained', (_name, _exit, line = '') => {
   const found = explainError(line)
   expect(found?.cause).toMatch(/\w/)
-  expect(found?.cure).toMatch(/\w/)
+  expect(textOf(found?.cure ?? '')).toMatch(/\w/)
   expect(explainError(`Error: ${line}`)).toEqual(found)
 })
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { openKey } from '../../src/evnode/signer-key.ts'
-import type { Finding } from '../../src/run/api.ts'
+import type { ShownFinding } from '../../src/run/api.ts'
 import { blockBelow, recipe, wordsOf } from '../documented.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { type Act, type Fault, inTurn, on, tries, types } from '../fixes.ts'
@@ -40,7 +40,7 @@ const updateLibc = `libc=$(grep -m 1 -o '/.*/libc[.]so.*' /proc/self/maps); cp -
 const invocation = 'systemctl show ev-node --property=InvocationID'
 
 /** The set-up `upgrade` takes the cure for the old node. */
-const curesIn = (findings: readonly Finding[]) =>
+const curesIn = (findings: readonly ShownFinding[]) =>
   findings
     .filter(({ id }) => id !== 'binary-old')
     .flatMap(({ cure }) => cure.match(/evha (restart|check \S+ --fix)[^;`,]*/g) ?? [])

@@ -1,20 +1,22 @@
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
+import { advice, cited, evha, thenResume } from '../../src/base/advice.ts'
+import { storedWithRunbook } from '../../src/run/state/stored-advice.ts'
 import { failureWithRunbook, withRunbook } from '../../src/run/with-runbook.ts'
 
-test('every command with a runbook gets the state directory, and nothing else does', () => {
+test('in the text of a journal every command with a runbook gets the state directory, and nothing else does', () => {
   const text =
     'evha check RUNBOOK --fix; then: `evha restart RUNBOOK --config a.b=1.5s` keeps it. Or: evha repair RUNBOOK n-1.'
-  expect(withRunbook(text, 'a.yaml', '/s')).toBe(
+  expect(storedWithRunbook(text, 'a.yaml', '/s')).toBe(
     'evha check a.yaml --fix --state-dir /s; then: `evha restart a.yaml --config a.b=1.5s --state-dir /s` keeps it. Or: evha repair a.yaml n-1 --state-dir /s.',
   )
 })
 
 test('a command of a step names the runbook, so that it can be pasted', () => {
-  expect(withRunbook('`evha repair RUNBOOK node-3`', 'my chain.yaml')).toBe(
+  expect(storedWithRunbook('`evha repair RUNBOOK node-3`', 'my chain.yaml')).toBe(
     "`evha repair 'my chain.yaml' node-3`",
   )
-  expect(withRunbook('evha rehearse STAGING-RUNBOOK --production RUNBOOK', 'a.yaml')).toBe(
+  expect(storedWithRunbook('evha rehearse STAGING-RUNBOOK --production RUNBOOK', 'a.yaml')).toBe(
     'evha rehearse STAGING-RUNBOOK --production a.yaml',
   )
 })
@@ -25,13 +27,20 @@ test('in a failure the path is absolute, because `evha status` repeats it elsewh
     message: '',
     changedAnything: 'no',
     retryable: true,
-    hint: 'evha check RUNBOOK',
+    hint: evha('check'),
   } as const
   expect(failureWithRunbook(failure, 'a.yaml').hint).toBe(`evha check ${resolve('a.yaml')}`)
 })
 
 test('a comma in a value does not end the command', () => {
-  expect(withRunbook('evha restart RUNBOOK --client-flag ws.api=eth,net, then wait', 'a.yaml', '/s')).toBe(
-    'evha restart a.yaml --client-flag ws.api=eth,net --state-dir /s, then wait',
+  expect(
+    storedWithRunbook('evha restart RUNBOOK --client-flag ws.api=eth,net, then wait', 'a.yaml', '/s'),
+  ).toBe('evha restart a.yaml --client-flag ws.api=eth,net --state-dir /s, then wait')
+})
+
+test('in advice the state directory ends each command that has the runbook, whatever words follow', () => {
+  const cure = advice`${evha('restart')} takes it out; ${cited('repair', { node: 'n-1' })}, ${thenResume}`
+  expect(withRunbook(cure, 'my chain.yaml', '/s')).toBe(
+    "evha restart 'my chain.yaml' --state-dir /s takes it out; `evha repair 'my chain.yaml' n-1 --state-dir /s`, then `evha resume`",
   )
 })

@@ -155,7 +155,7 @@ export const visit = procedure<Facts, Name>({
   hasRollback: true,
   isRehearsed: false,
   abortDoes: 'leaves no further card',
-  whenSignedTwice: 'see who did, in {run}',
+  whenSignedTwice: (run) => `see who did, in ${run}`,
   gates: ['visit'],
   steps: { look, weighVisit, leaveCard },
   sees: {

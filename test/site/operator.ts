@@ -1,6 +1,6 @@
 // What an operator types in a journey.
 import { expect } from 'vitest'
-import type { CheckReport, Finding, Report } from '../../src/run/api.ts'
+import type { CheckReport, Report, ShownFinding } from '../../src/run/api.ts'
 import type { Ended } from '../output-of.ts'
 import { confirm, type Site } from './site.ts'
 
@@ -90,7 +90,7 @@ export async function goesAlone(site: Site, line: Line, gate: 'rollback' | 'reco
   return report
 }
 
-export type Checked = CheckReport & { readonly blockers: readonly Finding[] }
+export type Checked = CheckReport & { readonly blockers: readonly ShownFinding[] }
 
 export async function check(site: Site): Promise<Checked> {
   const { code, stdout, stderr } = await site.evha('check', site.runbook, '--json')
@@ -104,8 +104,8 @@ export async function check(site: Site): Promise<Checked> {
 const patient = { timeout: 150_000, interval: 1_000 }
 
 /** Checks until it has a blocker like this one. */
-export async function blocker(site: Site, what: RegExp): Promise<Finding> {
-  let found: readonly Finding[] = []
+export async function blocker(site: Site, what: RegExp): Promise<ShownFinding> {
+  let found: readonly ShownFinding[] = []
   const whats = async () => {
     found = (await check(site)).blockers
     return found.map((one) => one.what)

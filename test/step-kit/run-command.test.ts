@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { textOf } from '../../src/base/advice.ts'
 import { mend, whyIn } from '../../src/step-kit/run-command.ts'
 import type { Host } from '../../src/step-kit/step.ts'
 import { nodeIn } from '../host/locally.ts'
@@ -13,10 +14,10 @@ tar: Exiting with failure status due to previous errors
   expect(whyIn(full)).toBe('tar: ./testapp/000001.vlog: Cannot write: No space left on device')
   expect(whyIn('one\ntwo\n')).toBe('two')
   expect(whyIn('')).toBe('')
-  expect(mend(whyIn(full), host)).toBe('make room on node-1: df -h')
+  expect(textOf(mend(whyIn(full), host))).toBe('make room on node-1: df -h')
 })
 
 test('a disk that cannot be written has its own cure; every other failure names the host', () => {
-  expect(mend('mkdir: Read-only file system', host)).toContain('findmnt -O ro')
+  expect(textOf(mend('mkdir: Read-only file system', host))).toContain('findmnt -O ro')
   expect(mend('Permission denied', host)).toBe('fix what the host reports')
 })

@@ -1,7 +1,8 @@
 import { PassThrough, Transform } from 'node:stream'
 import { expect, test } from 'vitest'
+import { textOf } from '../../src/base/advice.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
-import { type Finding, tried } from '../../src/step-kit/finding.ts'
+import { type Finding, shown, tried } from '../../src/step-kit/finding.ts'
 import type { Host, NodesContext } from '../../src/step-kit/step.ts'
 import { clientFindings } from '../../src/traffic/client-listeners.ts'
 import { sceneOf } from '../../src/traffic/inspect-route.ts'
@@ -78,7 +79,7 @@ function behindForwarder(flags: string, answer: string, webSockets = true) {
     { ...context, runbook: { ...runbook, traffic } },
     { spec, remote: { ...remote, tunnel } },
     { host: spec.address, port: 9546 },
-  )
+  ).then((found) => found.map((one) => shown(one)))
 }
 
 test('check says when WebSockets do not work, and passes only a forwarder that leads to an answer', async () => {
@@ -118,7 +119,9 @@ test('the fix for a proxy that takes no command names no run', async () => {
   const scene = await sceneOf(context, route)
   const found: Finding[] = []
   await tried(found, context.source, () => flowFindings(context, scene, context.source))
-  expect(found).toMatchObject([{ cure: '`evha check RUNBOOK --fix` installs the proxy again' }])
+  expect(found.map(({ cure }) => textOf(cure))).toEqual([
+    '`evha check RUNBOOK --fix` installs the proxy again',
+  ])
 })
 
 test.each([

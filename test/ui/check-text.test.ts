@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { startFindings } from '../../src/evm/client-start.ts'
-import { warns } from '../../src/step-kit/finding.ts'
+import { shown, warns } from '../../src/step-kit/finding.ts'
 import { plain } from '../../src/ui/style.ts'
 import { checkText } from '../../src/ui/text/check.ts'
 
@@ -106,7 +106,14 @@ test('a finding of several hosts stands once, and no word of its cure is broken'
     }),
   )
   const text = checkText(
-    { version: 1, chain: 'c', ok: true, isCluster: false, facts: [], findings },
+    {
+      version: 1,
+      chain: 'c',
+      ok: true,
+      isCluster: false,
+      facts: [],
+      findings: findings.map((one) => shown(one)),
+    },
     80,
     plain,
     true,
@@ -119,7 +126,7 @@ test.each([
   ['a warning names too', false],
 ])("a terminal shows once the restart for a client's missing flags, which %s", (_, goesBack) => {
   const start = { keepsHead: false, goesBack, hearsAtOnce: false }
-  const findings = startFindings({ 'node-1': start })
+  const findings = startFindings({ 'node-1': start }).map((one) => shown(one))
   const report = { version: 1 as const, chain: 'c', ok: true, isCluster: false, facts: [], findings }
   const text = checkText(report, Number.POSITIVE_INFINITY, undefined, true)
   expect(text.match(/^ +fix .*/gm)).toEqual([

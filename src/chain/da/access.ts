@@ -1,3 +1,4 @@
+import { type Advice, advice, andThen, evha, ifSo } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { addressFor, isPolled } from '../../evnode/config/da-polling.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
@@ -29,17 +30,17 @@ export interface DaAccess extends DaAnswers {
 }
 
 /** Where the operator changes a node's route now, as the end of a cure. */
-export type Change = (spec: NodeSpec) => string
+export type Change = (spec: NodeSpec) => Advice
 
 const inRunbook: Change = ({ name }) =>
   `name it in the runbook under \`da\` of ${name} (address, tokenFile, signingAddresses)`
 
 export const byCommand =
-  (command: string): Change =>
+  (command: Advice): Change =>
   (spec) =>
-    `${inRunbook(spec)}, then: ${command}`
+    advice`${inRunbook(spec)}, ${andThen(command)}`
 
-export const byRestart = byCommand('evha restart RUNBOOK')
+export const byRestart = byCommand(evha('restart'))
 
 /** From this time on DA is named as slow. */
 const slowMs = 2_000
@@ -73,7 +74,7 @@ export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
           notes('not-checked', spec.name, {
             what: 'not checked: whether its DA node keeps a subscription',
             why: 'followers read DA through a subscription',
-            cure: 'evha check RUNBOOK',
+            cure: evha('check'),
             evidence: 'a WebSocket to its DA node got no answer',
           }),
         ]
@@ -102,7 +103,7 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
   const { spec, route, token } = answers
   const place = daHostPort(route)
   const { host, port } = daTarget(route.daAddress)
-  const found = (what: string, cure: string) =>
+  const found = (what: string, cure: Advice) =>
     blocks('da-unreachable', spec.name, {
       what,
       why: cannotSubmit,
@@ -112,12 +113,12 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
   if (answers.takesLogin === false)
     return found(
       `DA on ${place} refuses the user name in its address`,
-      'evha restart RUNBOOK; it takes the name out of the address',
+      advice`${evha('restart')}; it takes the name out of the address`,
     )
   if (isDenied(head))
     return found(
       token === null ? `DA on ${place} requires a token` : `DA on ${place} refuses its token`,
-      `each DA node makes its own tokens: write one of this DA node into a file on ${spec.name}, and ${change(spec)}`,
+      advice`each DA node makes its own tokens: write one of this DA node into a file on ${spec.name}, and ${change(spec)}`,
     )
   if (isUntrusted(head))
     return found(
@@ -132,7 +133,7 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
   if (head.kind === 'timeout' && head.afterMs === route.daTimeoutMs)
     return found(
       `DA on ${place} does not answer within ${duration(head.afterMs)}, the node's own limit`,
-      `read the log of that DA node, and restart it; or use another DA node, and ${change(spec)}`,
+      advice`read the log of that DA node, and restart it; or use another DA node, and ${change(spec)}`,
     )
   // DA takes each request with `Connection: upgrade` for a WebSocket.
   if (head.kind === 'refused' && head.status === 400 && head.message.trim() === 'Bad Request')
@@ -143,13 +144,13 @@ function unread(answers: DaAnswers, head: Refusal, change: Change): Finding {
   if (head.kind === 'refused' || head.kind === 'garbled')
     return found(
       `DA on ${place} does not report its height`,
-      `read the log of that DA node; if the address is wrong, ${change(spec)}`,
+      advice`read the log of that DA node; if the address is wrong, ${ifSo(change(spec))}`,
     )
   return found(
     `it gets no answer from DA on ${place}`,
     isLoopback(host)
-      ? `every host needs its own DA node there; or use another DA node, and ${change(spec)}`
-      : `open TCP ${port} to ${host} for this host, and check that DA runs; if that DA node is lost, use another one of the same network, and ${change(spec)}`,
+      ? advice`every host needs its own DA node there; or use another DA node, and ${change(spec)}`
+      : advice`open TCP ${port} to ${host} for this host, and check that DA runs; if that DA node is lost, use another one of the same network, and ${ifSo(change(spec))}`,
   )
 }
 
@@ -160,7 +161,7 @@ function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, c
     return blocks('da-token-reads-only', spec.name, {
       what: `its token may not write to DA on ${place}`,
       why: cannotSubmit,
-      cure: `write a token with the permission \`write\` into a file on ${spec.name}, and ${change(spec)}`,
+      cure: advice`write a token with the permission \`write\` into a file on ${spec.name}, and ${change(spec)}`,
       evidence: seen,
     })
   if (isReadOnly(submit))

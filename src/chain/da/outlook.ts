@@ -1,4 +1,5 @@
 // What a DA node that answers today will not do tomorrow: its token ends, its funds run out, its chain stands.
+import { type Advice, advice } from '../../base/advice.ts'
 import { dayMs, duration, hourMs, time } from '../../base/time-words.ts'
 import { feeMin, headerFeesADay, type SubmitPace } from '../../evnode/celestia.ts'
 import { daTarget, hasNoConsensus, wordsOf } from '../../evnode/da.ts'
@@ -21,12 +22,12 @@ export const daysInWords = (ms: number): string =>
   ms < 2 * dayMs ? duration(ms) : `${Math.floor(ms / dayMs)} days`
 
 /** `change` ends the cure. */
-export function tokenFindings({ spec, route, token, atMs }: DaAnswers, change: string): Finding[] {
+export function tokenFindings({ spec, route, token, atMs }: DaAnswers, change: Advice): Finding[] {
   const endsMs = token?.endsMs ?? null
   if (endsMs === null || endsMs - atMs > warnsMs) return []
   const leftMs = endsMs - atMs
   const own = `its token for DA on ${daHostPort(route)}`
-  const cure = `make a new one on that DA node with \`celestia light auth write\`, write it into a file on ${spec.name}, and ${change}`
+  const cure = advice`make a new one on that DA node with \`celestia light auth write\`, write it into a file on ${spec.name}, and ${change}`
   const seen = `the token's ExpiresAt is ${new Date(endsMs).toISOString()}`
   const why = 'DA does not check an open connection again, so the node fails at its next start or election'
   if (leftMs <= 0)

@@ -1,4 +1,5 @@
 // Whether a member is to poll DA: it must gain by that, its build must be able to, and its DA node must accept the requests.
+import { type Advice, advice, evha } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { type Command, reads, script } from '../../base/command.ts'
 import {
@@ -154,7 +155,7 @@ export async function followingOf(
   return said.includes(fallsBack) ? 'polls' : null
 }
 
-export const subscribes = (name: string, because: string, cure: string, seen: string): Finding =>
+export const subscribes = (name: string, because: string, cure: Advice, seen: string): Finding =>
   warns('da-subscribed', name, {
     what: `it does not poll DA, because ${because}`,
     why: 'a follower that subscribes to DA loses blocks that arrive in two parts; finality then stalls on it until its guard restarts it',
@@ -162,7 +163,7 @@ export const subscribes = (name: string, because: string, cure: string, seen: st
     evidence: seen,
   })
 
-export const buildCannotPoll = (name: string, cure = upgradeCure): Finding =>
+export const buildCannotPoll = (name: string, cure: Advice = upgradeCure): Finding =>
   subscribes(
     name,
     `its build is not known to be ev-node ${pollsSince} or later`,
@@ -170,11 +171,11 @@ export const buildCannotPoll = (name: string, cure = upgradeCure): Finding =>
     'its `version` and `start --help`',
   )
 
-export const keyInAddress = (name: string, cure = upgradeCure): Finding =>
+export const keyInAddress = (name: string, cure: Advice = upgradeCure): Finding =>
   subscribes(
     name,
     'it would then log the key in its DA address at each start',
-    `${cure}, which needs no polling; or put the key into a token, if the provider takes one`,
+    advice`${cure}, which needs no polling; or put the key into a token, if the provider takes one`,
     'da.address has a path or a query',
   )
 
@@ -191,7 +192,7 @@ export function limitFindings(
   name: string,
   daAddress: string,
   limit: Limit | undefined,
-  restart = 'evha restart RUNBOOK',
+  restart = evha('restart'),
 ): Finding[] {
   if (!limit || limit === 'none') return []
   const takes = `DA on ${daHostPort({ daAddress })} ${limit.says}`

@@ -1,3 +1,4 @@
+import { type Advice, advice, onHost } from '../../base/advice.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { isFromFuture, isPruned } from '../../evnode/da.ts'
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
@@ -135,13 +136,13 @@ export const hasDaError = (events: readonly LogEvent[]): boolean =>
   events.some(({ kind }) => kind === 'daFailed')
 
 /** The node gives a submission no deadline, so one that hangs logs nothing (node.md: DA). `restart` is the command that ends it. */
-export const cureOfUnsent = ({ name, unit }: NodeSpec, isLogSilent: boolean, restart: string): string =>
+export const cureOfUnsent = ({ name, unit }: NodeSpec, isLogSilent: boolean, restart: Advice): Advice =>
   isLogSilent
-    ? `its log has no failed submission, so one probably hangs, which only a restart ends. A node with da.tx_signer starts only if its endpoint answers calls, so make sure of that. Then: ${restart}`
-    : `read what DA answers, on ${name}: journalctl -u ${unit} | grep 'DA.*submission failed'`
+    ? advice`its log has no failed submission, so one probably hangs, which only a restart ends. A node with da.tx_signer starts only if its endpoint answers calls, so make sure of that. Then: ${restart}`
+    : advice`read what DA answers, ${onHost(name, `journalctl -u ${unit} | grep 'DA.*submission failed'`)}`
 
 /** The same after a look at the host's log. */
-export async function findCureOfUnsent(context: CommonContext, host: Host, restart: string): Promise<string> {
+export async function findCureOfUnsent(context: CommonContext, host: Host, restart: Advice): Promise<Advice> {
   const events = await orNull(context, () => eventsOfUnit(context, host))
   return cureOfUnsent(host.spec, events !== null && !hasDaError(events), restart)
 }

@@ -1,3 +1,4 @@
+import { evha } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { clientsOfCluster } from '../../cluster/clients.ts'
 import { clusterOf } from '../../cluster/found.ts'
@@ -57,7 +58,7 @@ export async function clientFindings(
           height === null
             ? 'if this node became the leader, the chain would make no block'
             : `if this node became the leader, the chain would be down for about ${duration((head - height) * replayMsPerBlock)}`,
-        cure: `evha repair RUNBOOK ${name}`,
+        cure: evha('repair', { node: name }),
         evidence: `the answer of its JSON-RPC; the chain is at block ${head}`,
       }),
     )

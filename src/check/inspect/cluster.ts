@@ -33,7 +33,7 @@ import { updateFindings } from './updates.ts'
 export const firstCheck: LastCheck = { height: 0, differences: [], daHeight: 0, contradicted: [] }
 
 /** In place of the last check: the caller needs no comparison of blocks. */
-export const uncompared = { unknown: 'no blocks were compared' } as const
+export const uncompared = { unknown: 'no blocks were compared', isWaived: true } as const
 
 /** Takes the snapshot of a cluster. Reads only. `reached`: the nodes that evha is logged in to. */
 export async function inspectCluster(

@@ -1,3 +1,4 @@
+import { advice, evha, ifSo, onHost } from '../../base/advice.ts'
 import { reads, script } from '../../base/command.ts'
 import { followingOf, unitTaking } from '../../chain/da/polling.ts'
 import { changedDaKeys } from '../../chain/da/runbook-route.ts'
@@ -37,7 +38,7 @@ import { hasFullNode } from './full-node.ts'
 /** A member's settings, and the state of its host. Reads only. */
 export function inspectSettings(context: CommonContext, host: Host): Promise<Measured<MemberSettings>> {
   const { name, unit } = host.spec
-  const cure = `on ${name}: systemctl cat ${unit}. If a file is lost: evha repair RUNBOOK ${name}`
+  const cure = advice`${onHost(name, `systemctl cat ${unit}`)}. If a file is lost: ${ifSo(evha('repair', { node: name }))}`
   return measure('its settings cannot be read', () => surveyMember(context, host), cure)
 }
 

@@ -1,5 +1,6 @@
 // A host's package updates must not restart the cluster, so evha says when a restart is due.
 
+import { type Advice, evha } from '../../base/advice.ts'
 import { reads, script, sh } from '../../base/command.ts'
 import { newerRelease, outdatedInWords, releaseFile } from '../../base/release.ts'
 import { drivesClient } from '../../evnode/execution.ts'
@@ -77,7 +78,7 @@ function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
   const finding = warns('updates-restart', spec.name, {
     what: `after a package update needrestart may restart ${namesOf(all)}`,
     why: 'hosts update at about the same time, so the cluster can lose its majority, and users their transactions',
-    cure: 'evha check RUNBOOK --fix',
+    cure: evha('check', { fix: true }),
     evidence: `no file of evha in ${exemptionsDir(spec)} names them`,
   })
   const exempt = script(
@@ -88,7 +89,7 @@ function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
 }
 
 function restartsDue({ name }: NodeSpec, all: readonly Listed[]): Finding[] {
-  const due = (some: readonly Listed[], cure: string) =>
+  const due = (some: readonly Listed[], cure: Advice) =>
     warns('restart-due', name, {
       what: `an update has replaced files in use by ${namesOf(some)}`,
       why: 'a process keeps the old code, with its security holes, until it restarts',
@@ -104,11 +105,11 @@ function restartsDue({ name }: NodeSpec, all: readonly Listed[]): Finding[] {
   return [
     ...(others.length === 0
       ? []
-      : [due(others, needsReboot ? 'evha restart RUNBOOK --reboot' : 'evha restart RUNBOOK')]),
+      : [due(others, needsReboot ? evha('restart', { reboot: true }) : evha('restart'))]),
     // At a reload HAProxy executes its program again, and drops no request.
     ...proxies.map(
       (one): Finding => ({
-        ...due([one], 'evha check RUNBOOK --fix'),
+        ...due([one], evha('check', { fix: true })),
         fix: { commands: [reloadUnit(one.unit).argv], undo: 'nothing: a reload changes no file' },
       }),
     ),

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { type Finding, notes, warns } from '../../step-kit/finding.ts'
 import { runOk, unlessUnread } from '../../step-kit/run-command.ts'
 import type { NodesContext } from '../../step-kit/step.ts'
@@ -34,7 +35,7 @@ export async function answeringPeer(context: NodesContext): Promise<Finding[]> {
       cure:
         own.length === 0
           ? `if this is a full node of yours that keeps running, write into the runbook: p2p: { fullNodes: ["${all[0]}"] }`
-          : `\`evha check RUNBOOK --fix\` writes those on private addresses into the runbook: p2p: { fullNodes: ${JSON.stringify(own)} }`,
+          : advice`${cited('check', { fix: true })} writes those on private addresses into the runbook: p2p: { fullNodes: ${JSON.stringify(own)} }`,
       evidence: `GetPeerInfo of its RPC: ${someOf(all)}`,
     }),
   ]

@@ -1,3 +1,4 @@
+import { advice, onHost } from '../../base/advice.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { permitDirs } from '../../host/fence/permits.ts'
@@ -96,7 +97,7 @@ function otherBinary({ host: { spec }, survey }: BareHost, wanted: string): RawF
   if (wanted === '' || ['', wanted].includes(survey.binarySha256)) return []
   return [
     whereIdle(
-      `on ${spec.name}: mv ${spec.binary} ${spec.binary}.before; evha then installs the members' binary`,
+      advice`${onHost(spec.name, `mv ${spec.binary} ${spec.binary}.before`)}; evha then installs the members' binary`,
       blocks('binary-differs', spec.name, {
         what: `${spec.binary} is another build than the members run`,
         why: 'members of a cluster must run the same binary',

@@ -1,3 +1,4 @@
+import { advice, evha } from '../../base/advice.ts'
 import { inspectRoutes, type Routes } from '../../chain/da/access.ts'
 import { forcedFindings } from '../../chain/da/forced.ts'
 import { type DaPlace, daPlaceOf } from '../../chain/da/places.ts'
@@ -50,7 +51,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
       warns('da-not-submitted', name, {
         what: `no block after ${submitted.height} reaches DA${falseHeightsInWords(progress.map((one) => ({ name, ...one })))}`,
         why: 'the migration cannot be finished before a block of the cluster is on DA',
-        cure: await findCureOfUnsent(context, context.source, 'evha restart RUNBOOK'),
+        cure: await findCureOfUnsent(context, context.source, evha('restart')),
         evidence: seen,
       }),
     )
@@ -59,7 +60,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
       warns('da-inclusion-stuck', name, {
         what: `finality is stuck: its DA-included height stays at ${stuck.height}`,
         why: 'a single sequencer that has crashed has forgotten where its last blocks are on DA, and makes no further block final',
-        cure: `evha restart RUNBOOK; it finds up to ${markedBlocksMax} blocks on DA, and tells the store. If DA has pruned them, give the sequencer an archival DA node first`,
+        cure: advice`${evha('restart')}; it finds up to ${markedBlocksMax} blocks on DA, and tells the store. If DA has pruned them, give the sequencer an archival DA node first`,
         evidence: seen,
       }),
     )

@@ -1,3 +1,4 @@
+import type { Advice } from '../../base/advice.ts'
 import { reads, sh } from '../../base/command.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
 import { holdsContainer, isContained } from '../../host/container/contained.ts'
@@ -9,7 +10,7 @@ import type { Host, StepContext } from '../../step-kit/step.ts'
 
 const findDocker = () => reads('look for Docker and Compose', sh('find-docker.sh', {}), { timeoutMs: 60_000 })
 
-const problems: Readonly<Record<string, readonly [what: string, cure: string]>> = {
+const problems: Readonly<Record<string, readonly [what: string, cure: Advice]>> = {
   none: [
     'Docker is not installed',
     'install Docker with its Compose plugin: https://docs.docker.com/engine/install/',
@@ -46,7 +47,7 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
     cure: 'give the node another raftPort in the runbook',
     evidence: 'docker ps --all; docker compose config',
   })
-  const found = (what: string, cure: string) =>
+  const found = (what: string, cure: Advice) =>
     blocks('docker-unusable', name, {
       what,
       why: 'the sequencer runs in a container, so the members do too',

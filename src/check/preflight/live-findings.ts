@@ -1,3 +1,4 @@
+import { advice, andThen, evha, ifSo } from '../../base/advice.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { unitValue } from '../../evnode/unit/file.ts'
 import { takenFrom } from '../../evnode/unit/of-process.ts'
@@ -36,7 +37,7 @@ export async function liveFindings(
           warns('unit-time-limit', spec.name, {
             what: `its unit has RuntimeMaxSec=${limit}, which the members do not get`,
             why: 'the members start together, so this limit would stop them all at once',
-            cure: 'if the nodes need regular restarts, let a timer run: evha restart RUNBOOK',
+            cure: advice`if the nodes need regular restarts, let a timer run: ${ifSo(evha('restart'))}`,
             evidence: `systemctl cat ${spec.unit}`,
           }),
         ]),
@@ -51,7 +52,7 @@ export async function liveFindings(
   ]
   if (config === null) return { findings, facts: null }
   if (clientInUnit(files.unit) !== null)
-    findings.push(...scrapeFindings(spec.name, config, onSequencer(spec.name, 'then: evha restart RUNBOOK')))
+    findings.push(...scrapeFindings(spec.name, config, onSequencer(spec.name, andThen(evha('restart')))))
   if (here !== null)
     findings.push(
       ...sourceFindings(spec, here.survey, files.unitState, config, holdsContainer(files.unit)),

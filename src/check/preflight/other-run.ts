@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { alreadyTaken } from '../../base/already-taken.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { readClaim, refuseClaimed } from '../../host/fence/claim.ts'
@@ -17,7 +18,7 @@ export async function refuseOtherRun(context: NodesContext): Promise<string> {
     runOk(context, source, readDecisionFile(source.spec)),
   ])
   const decision = parseDecision(decided)
-  refuseClaimed(source, run, claimed, decision?.decision === 'committed' ? 'evha rollback' : 'evha abort')
+  refuseClaimed(source, run, claimed, decision?.decision === 'committed')
   if (decision?.decision === 'committed' && decision.run !== run)
     throw alreadyTaken(source.spec.name, decision.run)
   return decided.trim()
@@ -38,7 +39,7 @@ export async function refuseStaleInspection(context: SingleContext): Promise<voi
     message: `${source.spec.name}: another run changed this host after the run ${run} had checked it (${now}), so that check is out of date`,
     changedAnything: 'no',
     retryable: false,
-    hint: `\`evha put-away ${run}\`, then look with \`evha check RUNBOOK\`, and begin again with \`evha migrate RUNBOOK\``,
+    hint: advice`${cited('put-away', { run })}, then look with ${cited('check')}, and begin again with ${cited('migrate')}`,
   })
 }
 

@@ -1,3 +1,4 @@
+import { type Advice, advice, evha } from '../../base/advice.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { type ConfigProblem, configProblems } from '../../evnode/config/problems.ts'
 import { dataDirName, homeFiles } from '../../evnode/home.ts'
@@ -114,7 +115,7 @@ export function sourceFindings(
       blocks('node-setting', spec.name, {
         what: `da.tx_signer.enabled is true, and the node may be older than ${txSignerSince}`,
         why: "the guards could not heal such a node's finality, because they cannot sign a submission",
-        cure: `${upgradeCure}; ${upgradeCommand(isContained)}`,
+        cure: advice`${upgradeCure}; ${upgradeCommand(isContained)}`,
         evidence: `${spec.binary} version: ${survey.binaryVersion.slice(0, 80)}`,
       }),
     )
@@ -123,18 +124,18 @@ export function sourceFindings(
   return found
 }
 
-export const upgradeCommand = (isContained: boolean): string =>
-  isContained ? 'evha restart RUNBOOK --image NAME' : 'evha restart RUNBOOK --binary FILE'
+export const upgradeCommand = (isContained: boolean): Advice =>
+  isContained ? evha('restart', { image: 'NAME' }) : evha('restart', { binary: 'FILE' })
 
 /** A binary that cannot be a member, or may not be able to. */
 export function versionFindings(
   spec: NodeSpec,
   { binaryVersion, knownFlags }: Pick<Survey, 'binaryVersion' | 'knownFlags'>,
-  upgrade = `install it as ${spec.binary}`,
+  upgrade: Advice = `install it as ${spec.binary}`,
 ): Finding[] {
   const problem = binaryProblem(binaryVersion, knownFlags)
   if (problem === null) return newerFindings(spec, { version: binaryVersion, knownFlags })
-  const cure = problem.cure === upgradeCure ? `${upgradeCure}; ${upgrade}` : problem.cure
+  const cure = problem.needsUpgrade ? advice`${problem.cure}; ${upgrade}` : problem.cure
   return [fromProblem(spec, { ...problem, cure }, `${spec.binary} version: ${binaryVersion.slice(0, 80)}`)]
 }
 

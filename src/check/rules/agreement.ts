@@ -1,3 +1,4 @@
+import { advice, evha, ifSo } from '../../base/advice.ts'
 import { type Departure, departures } from '../../evnode/config/agreement.ts'
 import { changedTogether } from '../../evnode/config/may-differ.ts'
 import { shownValue } from '../../evnode/config/text.ts'
@@ -74,7 +75,7 @@ const unrecorded = (spec: NodeSpec, recorded: string, chain: string): Finding =>
       recorded === ''
         ? 'after a wrong edit it would start with another namespace, and as the leader it would stop finality'
         : "it cannot start with the chain's namespaces",
-    cure: 'evha check RUNBOOK --fix',
+    cure: evha('check', { fix: true }),
     evidence: `${recordPath(spec)} is missing or differs`,
   }),
   // The fence of an earlier release reads no record.
@@ -99,7 +100,7 @@ export const membersAgree = ofCluster(
 function differs(spec: NodeSpec, own: readonly Departure[], isOut: boolean): Finding {
   const keys = own.map(({ key }) => key).join(', ')
   const inFiles = own.filter(({ by }) => by === 'files')
-  const restart = `evha restart RUNBOOK --node ${spec.name}`
+  const restart = evha('restart', { node: spec.name })
   const wanted = inFiles.map(({ key, usual }) =>
     usual === null
       ? `${key} to the value with which the members were started`
@@ -113,7 +114,7 @@ function differs(spec: NodeSpec, own: readonly Departure[], isOut: boolean): Fin
     cure:
       inFiles.length === 0
         ? restart
-        : `on ${spec.name} set ${wanted.join(' and ')}, in ${configPath(spec)} or in the flag that overrides it${isOut ? `; then: systemctl daemon-reload; systemctl restart ${spec.unit}` : `. If it has started since that edit: ${restart}`}`,
+        : advice`on ${spec.name} set ${wanted.join(' and ')}, in ${configPath(spec)} or in the flag that overrides it${isOut ? `; then: systemctl daemon-reload; systemctl restart ${spec.unit}` : advice`. If it has started since that edit: ${ifSo(restart)}`}`,
     evidence:
       inFiles.length === 0
         ? 'GetNamespace of each member'

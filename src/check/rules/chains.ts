@@ -1,3 +1,4 @@
+import { advice, evha, ifSo } from '../../base/advice.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { known } from '../measured.ts'
 import type { ChainSnapshot, Chains, OnDa } from '../snapshot.ts'
@@ -18,8 +19,7 @@ const inWords = ({ hashes }: Difference) =>
     .map(([name, hash]) => `${name} has ${hash}`)
     .join(', ')
 
-const chooseBranch =
-  'evha recover RUNBOOK; it compares the stores with DA and your full nodes, shows the branches, and asks before it continues one'
+const chooseBranch = advice`${evha('recover')}; it compares the stores with DA and your full nodes, shows the branches, and asks before it continues one`
 
 export const sameChain = ofCluster<ChainSnapshot>("the members' blocks", 'canBlock', ({ chains }, roster) => {
   const firstOf = new Map<string, Difference>()
@@ -34,7 +34,7 @@ export const sameChain = ofCluster<ChainSnapshot>("the members' blocks", 'canBlo
           why: 'at least one of them serves a fork',
           cure: isComplete
             ? chooseBranch
-            : `bring back the members that are down; if they are lost: ${chooseBranch}`,
+            : advice`bring back the members that are down; if they are lost: ${ifSo(chooseBranch)}`,
           evidence: inWords(difference),
         }),
       ]

@@ -1,4 +1,5 @@
 // Whether a cluster's blocks reach DA now, and would after a failover or a restart.
+import { type Advice, advice, cited, evha, ifSo, wait } from '../../base/advice.ts'
 import { sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
 import { byCommand, byRestart, jointFindings, submitBlockerIn } from '../../chain/da/access.ts'
@@ -58,7 +59,7 @@ export const daRules: readonly Rule[] = [
           warns('forced-inclusion-lag', everyNode, {
             what: 'the next failover would be slow, because the chain uses forced inclusion',
             why: downtimesInWords(known(forced)),
-            cure: 'change the leader only when you must; `evha recover RUNBOOK` goes back to one sequencer',
+            cure: advice`change the leader only when you must; ${cited('recover')} goes back to one sequencer`,
             evidence: 'how far each member has read DA, compared with the leader',
           }),
         ],
@@ -74,7 +75,7 @@ function blockerOf(node: NodeSnapshot, roster: Roster): Finding | undefined {
 }
 
 /** The cure for a leader that cannot submit. Its guard hands over by itself, unless that would stop the chain. */
-function cureForLeader(leader: NodeSnapshot, { nodes }: Snapshot, roster: Roster): string {
+function cureForLeader(leader: NodeSnapshot, { nodes }: Snapshot, roster: Roster): Advice {
   const blocker = blockerOf(leader, roster)
   const log = ifKnown(leader.log)
   const isLogSilent = log !== undefined && log.hasDaError !== true
@@ -88,7 +89,7 @@ function cureForLeader(leader: NodeSnapshot, { nodes }: Snapshot, roster: Roster
   )
   if (blocker === undefined || able.length === 0 || roster.voting.length > roster.quorum) return own
   const names = able.map(({ spec }) => spec.name).join(', ')
-  return `${own}. Or let ${names} lead, which can submit. No guard does that beside a bare majority, because the chain pauses: ${restartOf(roster, leader.spec.name)}`
+  return advice`${own}. Or let ${names} lead, which can submit. No guard does that beside a bare majority, because the chain pauses: ${restartOf(roster, leader.spec.name)}`
 }
 
 function notSubmitted(submitted: Late, leader: NodeSnapshot, snapshot: Snapshot, roster: Roster): Finding {
@@ -100,7 +101,7 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot, snapshot: Snapshot,
     return warns('da-catching-up', name, {
       what: `the leader is late in submitting blocks to DA, but is catching up${falseHeights}`,
       why,
-      cure: 'wait, and check again',
+      cure: waitAndCheck,
       evidence: seen,
     })
   const cause = blockerOf(leader, roster)?.what
@@ -127,11 +128,11 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: R
       return warns('da-catching-up', name, {
         what: 'it is late in reading blocks back from DA, but is catching up',
         why: 'if it becomes the leader before it has caught up, finality stalls on it',
-        cure: 'wait, and check again',
+        cure: waitAndCheck,
         evidence: seen,
       })
     // A follower's height holds up nothing of the chain.
-    const found = (what: string, cure: string) =>
+    const found = (what: string, cure: Advice) =>
       (name === leader || areAllLost ? blocks : warns)('da-inclusion-stuck', name, {
         what: `finality is stuck: its DA-included height stays at ${one.height}${what}`,
         why,
@@ -151,14 +152,14 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: R
     if (areAllLost)
       return found(
         ', and DA has pruned the next blocks',
-        `use an archival DA node for the members, and ${byRestart(node.spec)}`,
+        advice`use an archival DA node for the members, and ${byRestart(node.spec)}`,
       )
-    if (one.isPruned) return found(', and DA has pruned the next blocks', `evha repair RUNBOOK ${name}`)
+    if (one.isPruned) return found(', and DA has pruned the next blocks', evha('repair', { node: name }))
     const { hasKeeper, guard, guardDrift } = known(node.settings)
-    if (guardDrift !== null) return found('', hasKeeper ? 'evha check RUNBOOK --fix' : fixAndRestart)
+    if (guardDrift !== null) return found('', hasKeeper ? evha('check', { fix: true }) : fixAndRestart)
     if (guard.healsFinality && running > quorum)
       return {
-        ...found('', `wait ${duration(guard.healsWithinMs)}: its guard fixes this by itself`),
+        ...found('', advice`${wait} ${duration(guard.healsWithinMs)}: its guard fixes this by itself`),
         level: 'warns',
       }
     if (running === quorum && running < nodes.length)
@@ -166,12 +167,12 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, roster: R
         '',
         'bring the missing members back; its guard can then fix this without risking the majority',
       )
-    return found('', hasKeeper ? 'evha restart RUNBOOK' : fixAndRestart)
+    return found('', hasKeeper ? evha('restart') : fixAndRestart)
   })
 }
 
-const blobsLostCure = (change: string) =>
-  `if another DA node of the chain's network has the blobs, ${change}. A local DA cannot get them back after a restart: blocks keep coming, but they do not become final on this member again. For finality, begin a new chain on a real DA network: evha init --new`
+const blobsLostCure = (change: Advice) =>
+  advice`if another DA node of the chain's network has the blobs, ${ifSo(change)}. A local DA cannot get them back after a restart: blocks keep coming, but they do not become final on this member again. For finality, begin a new chain on a real DA network: ${evha('init', { new: true })}`
 
 /** Operators of full nodes get a day to hear of it. */
 const repeatShownMs = 86_400_000
@@ -191,7 +192,8 @@ function repeatedHeader(all: readonly RepeatedHeader[]): Finding[] {
   ]
 }
 
-const fixAndRestart = 'evha check RUNBOOK --fix; evha restart RUNBOOK'
+const waitAndCheck = advice`${wait}, and check again`
+const fixAndRestart = advice`${evha('check', { fix: true })}; ${evha('restart')}`
 
 /** A working keeper is some DA blocks behind; this is an hour of Celestia's. */
 const staleHeights = 600

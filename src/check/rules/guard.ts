@@ -1,3 +1,4 @@
+import { type Advice, advice, evha, ifSo, onHost } from '../../base/advice.ts'
 import type { Command } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
 import { keeperFile, writeDaStart } from '../../chain/da/start-height.ts'
@@ -90,7 +91,7 @@ export const guardRules: readonly Rule[] = [
         blocks('chain-gone-back', everyNode, {
           what: `the cluster has gone back in time, as after a restore from backups: ${ahead}`,
           why: 'a leader would sign those heights a second time, so the guards let no member lead',
-          cure: 'evha recover RUNBOOK; it fetches the missing blocks from DA and your full nodes, and continues above them',
+          cure: advice`${evha('recover')}; it fetches the missing blocks from DA and your full nodes, and continues above them`,
           evidence: `the Raft logs end at block ${logged}; the guards know of block ${highest}`,
         }),
       ]
@@ -117,7 +118,7 @@ function guardFindings({ spec, guardDrift, damage, fence, hasKeeper }: MemberSet
             ? 'it has no guard'
             : 'its guard differs from the one that this version of evha installs for this runbook',
         why: 'a member may sign heights twice after a power cut or a restore, and the chain may stay down while one member is missing',
-        cure: 'evha check RUNBOOK --fix',
+        cure: evha('check', { fix: true }),
         evidence: `${guardDrift} is missing or differs`,
       }),
       fix: {
@@ -148,7 +149,7 @@ function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Fin
       ...blocks('guard-stopped', spec.name, {
         what: 'its guard does not run',
         why: withoutGuard,
-        cure: `on ${spec.name}: systemctl start ${guard}`,
+        cure: onHost(spec.name, `systemctl start ${guard}`),
         evidence: `${spec.unit} is active, and ${guard} is not`,
       }),
       fix: revival(spec, startUnit(guard).argv),
@@ -162,7 +163,7 @@ function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: 
   const finding = blocks('guard-frozen', spec.name, {
     what: 'its guard hangs',
     why: withoutGuard,
-    cure: 'evha check RUNBOOK --fix',
+    cure: evha('check', { fix: true }),
     evidence: `the guard was last active ${duration(silentMs)} ago`,
   })
   return [{ ...finding, fix: revival(spec, restartUnit(guard).argv) }]
@@ -174,7 +175,7 @@ function spentBudget({ spec, guard }: MemberSettings): Finding[] {
     warns('guard-budget-spent', spec.name, {
       what: `its guard has used ${remediesMax} remedies within an hour that no lost leader explains, and waits with further ones`,
       why: 'a fault keeps coming back, and finality may stall on this member. The guard still prevents a second signature, and still restarts a stopped chain',
-      cure: `fix the other findings of this member. The guard's reasons are on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
+      cure: advice`fix the other findings of this member. The guard's reasons are ${onHost(spec.name, `journalctl -u ${spec.unit} | grep evha:`)}`,
       evidence: `its last action: ${guard.said}`,
     }),
   ]
@@ -188,7 +189,7 @@ function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
     blocks('guard-leaked', spec.name, {
       what: 'this member signed a block although its guard had forbidden that, so the guard keeps it stopped',
       why: "the guard's packet filter does not work with this build, or something removed its rules; a leader with an outdated store can fork the chain",
-      cure: `read on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
+      cure: advice`read ${onHost(spec.name, `journalctl -u ${spec.unit} | grep evha:`)}`,
       evidence: `${kept}/leaked has the block's height`,
     }),
   )
@@ -197,7 +198,7 @@ function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
 
 /** While blocks come, a member's doubt ends by itself. */
 function doubts({ spec, guard }: MemberSettings): Finding[] {
-  const held = (what: string, why: string, cure: string) => [
+  const held = (what: string, why: string, cure: Advice) => [
     blocks('guard-in-doubt', spec.name, {
       what: `its guard does not let it lead: ${what}`,
       why,
@@ -209,12 +210,12 @@ function doubts({ spec, guard }: MemberSettings): Finding[] {
     return held(
       `the guard has not read DA since the host booted, or for a minute without a leader${guard.daLack === '' ? '' : `; ${lackInWords(guard.daLack)}`}`,
       'only DA can show that the hosts were not restored from backups, and that no recovery has continued the chain without them',
-      `wait, or bring its DA node back. If you know that neither has happened, on ${spec.name}: touch ${guardFiles(spec).volatile}/compared`,
+      advice`wait, or bring its DA node back. If you know that neither has happened, ${onHost(spec.name, `touch ${guardFiles(spec).volatile}/compared`)}`,
     )
   if (guard.absent !== 'state-in-doubt') return []
   return held(
     "its application's state could not be checked",
     'after a power cut that state may not match the blocks in the store',
-    'bring back a member that can lead; if there is none: evha recover RUNBOOK',
+    advice`bring back a member that can lead; if there is none: ${ifSo(evha('recover'))}`,
   )
 }

@@ -1,3 +1,4 @@
+import { type Advice, advice, andThen, evha, ifSo, onHost, textOf, wait } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { explainStatus, highestHead, lowestInTime } from '../../cluster/members.ts'
 import { explainError, lacksResources, lacksTxSigner } from '../../evnode/log/errors.ts'
@@ -10,17 +11,17 @@ import type { Roster, Seat } from '../roster.ts'
 import type { ChainSnapshot } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
-const computeAgain = "evha recover RUNBOOK; it computes the application's state again"
+const computeAgain = advice`${evha('recover')}; it computes the application's state again`
 
 const readLog = (unit: string) => `journalctl -u ${unit} -n 50`
 
 const among = ({ seats }: Roster, ...kinds: Seat['is'][]) => seats.filter(({ is }) => kinds.includes(is))
 
 /** A repair needs a quorum of the other members, and must be told of those that are out too. */
-export function repairOf(name: string, { seats, voting, quorum }: Roster): string | null {
+export function repairOf(name: string, { seats, voting, quorum }: Roster): Advice | null {
   if (voting.filter(({ spec }) => spec.name !== name).length < quorum) return null
   const out = seats.filter((seat) => seat.spec.name !== name && !voting.includes(seat))
-  return `evha repair RUNBOOK ${name}${out.map(({ spec }) => ` --without ${spec.name}`).join('')}`
+  return evha('repair', { node: name, without: out.map(({ spec }) => spec.name) })
 }
 
 /** No quorum has a state from which it could continue. */
@@ -37,7 +38,7 @@ export const blocksCome = ofCluster<ChainSnapshot>(
       throw new NotChecked({ unknown: 'too few hosts answer to tell whether the chain makes blocks' })
     const withoutQuorum = needsRecovery(roster)
       ? computeAgain
-      : 'bring back the members that the other findings name; the chain continues when a majority runs. If their disks are lost for good: evha recover RUNBOOK'
+      : advice`bring back the members that the other findings name; the chain continues when a majority runs. If their disks are lost for good: ${ifSo(evha('recover'))}`
     const leader = seats.find(({ spec }) => spec.name === roster.leader) ?? voting[0]
     const hasQuorum = voting.length >= quorum && leader !== undefined
     return [
@@ -93,7 +94,7 @@ function returning(seat: Seat, roster: Roster, { atMs }: ChainSnapshot): Finding
   return {
     ...absence(seat, roster),
     what: 'its guard has just restarted it, and it does not vote yet',
-    cure: `wait ${backWithinMs / 1_000} s, and check again. If it stays out: ${repair}`,
+    cure: advice`${wait} ${backWithinMs / 1_000} s, and check again. If it stays out: ${ifSo(repair)}`,
   }
 }
 
@@ -104,7 +105,7 @@ function absence(seat: Seat, roster: Roster): Finding {
   const why = withoutIt(roster)
   const out = (
     id: Finding['id'],
-    cure: string,
+    cure: Advice,
     evidence: string,
     what = 'this member is down or does not vote',
   ) => blocks(id, name, { what, why, cure, evidence })
@@ -114,7 +115,7 @@ function absence(seat: Seat, roster: Roster): Finding {
       return blocks('signs-alone', name, {
         what: 'EMERGENCY: it runs without Raft beside the cluster',
         why: "it has the chain's key and signs its own blocks, which forks the chain; full nodes and DA may accept them",
-        cure: `at once, on ${name}: systemctl stop ${unit}; then: ${repair ?? 'evha check RUNBOOK'}`,
+        cure: advice`at once, ${onHost(name, `systemctl stop ${unit}`)}; ${andThen(repair ?? evha('check'))}`,
         evidence: `its RPC answers like a single sequencer, at block ${height}`,
       })
     case 'hostLost':
@@ -122,13 +123,13 @@ function absence(seat: Seat, roster: Roster): Finding {
         'host-lost',
         repair === null
           ? 'bring its host back, with its disk'
-          : 'bring its host back; if it is lost for good, write another host into the runbook, then: evha replace RUNBOOK',
+          : advice`bring its host back; if it is lost for good, write another host into the runbook, ${andThen(ifSo(evha('replace')))}`,
         `${seen}: ${status?.refusal ?? 'no login'}`,
       )
     case 'refuses': {
       const what = `the node exits at every start: block ${log?.refuses?.height} does not match its application's state`
       const cure = repair ?? (needsRecovery(roster) ? computeAgain : null)
-      const later = `${othersFirst(seat, roster)}, then: evha repair RUNBOOK ${name}`
+      const later = advice`${othersFirst(seat, roster)}, ${andThen(evha('repair', { node: name }))}`
       return out(
         cure === null ? 'member-waits' : 'member-state-broken',
         cure ?? later,
@@ -137,22 +138,23 @@ function absence(seat: Seat, roster: Roster): Finding {
       )
     }
     case 'restarts': {
-      const error = explainError(log?.error || log?.ending || '')
-      const own = error?.cure.replace(/\bNODE\b/, name).replace(/\bUNIT\b/, unit)
+      const error = explainError(log?.error || log?.ending || '', spec)
       const said = log?.error
         ? `the node logged: ${log.error}`
         : (log?.ending ?? `it logged no error, and systemd says: ${status?.unit?.result}`)
-      const alone = `on ${name}: ${own ?? readLog(unit)}. If no majority can start any more: evha recover RUNBOOK`
+      const alone = advice`on ${name}: ${error?.cure ?? readLog(unit)}. If no majority can start any more: ${ifSo(evha('recover'))}`
       const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times; ${said}`
       if (error === undefined) return out('member-restarts', repair ?? alone, evidence)
       const what = `the node exits at every start: ${error.cause}`
       if (lacksResources(said) || lacksTxSigner(said))
-        return out('member-restarts', `on ${name}: ${own}`, evidence, what)
+        return out('member-restarts', advice`on ${name}: ${error.cure}`, evidence, what)
       const finding = out('member-restarts', repair ?? alone, evidence, what)
-      return repair === null ? finding : { ...finding, why: `${why}. To fix this error: ${own}` }
+      return repair === null
+        ? finding
+        : { ...finding, why: `${why}. To fix this error: ${textOf(error.cure)}` }
     }
     case 'stopped':
-      return out('member-stopped', repair ?? `on ${name}: systemctl start ${unit}`, seen)
+      return out('member-stopped', repair ?? onHost(name, `systemctl start ${unit}`), seen)
     case 'stuck':
       return out(
         'member-stuck',
@@ -211,7 +213,7 @@ export const leadersLast = ofCluster<ChainSnapshot>(
       (lastMs < lastsMs ? blocks : warns)('leaders-lost', everyNode, {
         what: `the cluster has lost its leader ${losses.length} times in ${duration(lossesWithinMs)}`,
         why: 'the chain pauses each time, and the transactions that the leader has just accepted are lost',
-        cure: 'look for packet loss between the members, or an overloaded host: ping, uptime. For longer Raft timeouts: evha restart RUNBOOK --config raft.heartbeat_timeout=5s --config raft.election_timeout=5s --config raft.leader_lease_timeout=5s',
+        cure: advice`look for packet loss between the members, or an overloaded host: ping, uptime. For longer Raft timeouts: ${evha('restart', { config: ['raft.heartbeat_timeout=5s', 'raft.election_timeout=5s', 'raft.leader_lease_timeout=5s'] })}`,
         evidence: `the members' logs; the last time was ${duration(lastMs)} ago`,
       }),
     ]

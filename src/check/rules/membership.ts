@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, evha, ifSo } from '../../base/advice.ts'
 import { raftMembers } from '../../host/members.ts'
 import { blocks, everyNode, type Finding } from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
@@ -34,14 +35,14 @@ const notAMember = (name: string, named: Named, runbook: Listed): Finding => {
     cure:
       unlisted.length > 0
         ? cureOfUnlisted(unlisted)
-        : '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
+        : advice`${cited('replace')} makes it a member; if it should not be one, take it out of the runbook`,
     evidence: `${named.by} lists ${named.members.join(', ')}`,
   })
 }
 
 /** An outdated runbook is likelier than a wish to remove a member, and one of these may be the leader. */
-export const cureOfUnlisted = (unlisted: readonly string[]): string =>
-  `use the runbook that the cluster was last changed with, or write these members into the runbook. Only if you want a cluster without ${unlisted.map((one) => one.split('@')[0]).join(' and ')}: \`evha replace RUNBOOK\``
+export const cureOfUnlisted = (unlisted: readonly string[]): Advice =>
+  advice`use the runbook that the cluster was last changed with, or write these members into the runbook. Only if you want a cluster without ${unlisted.map((one) => one.split('@')[0]).join(' and ')}: ${ifSo(cited('replace'))}`
 
 /** The hosts and the runbook disagree about the members. */
 export const isDisagreement = ({ id }: Finding): boolean => id === 'members-unlisted' || id === 'not-a-member'
@@ -116,7 +117,7 @@ export function membershipFindings(runbook: Listed, named: readonly Named[]): Fi
       blocks('raft-members-differ', by, {
         what: 'its Raft directory lists different members than the rest of the cluster does',
         why: 'in an election it counts the votes of the wrong members',
-        cure: `evha repair RUNBOOK ${by}`,
+        cure: evha('repair', { node: by }),
         evidence: `${members.join(', ')} here, ${usual.members.join(', ')} on ${usual.by}`,
       }),
     )

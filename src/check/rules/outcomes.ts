@@ -1,5 +1,6 @@
 // A bad outcome blocks, also when evha knows no cause. Other rules find the causes, and `da.ts` judges finality.
 
+import { advice, andThen, evha, onHost, openingCommand } from '../../base/advice.ts'
 import { quoteAll } from '../../base/quote.ts'
 import {
   type ChangedFiles,
@@ -29,11 +30,9 @@ export const outcomeIds: readonly Finding['id'][] = [
   'start-files-lost',
 ]
 
-const moveLead = 'evha restart RUNBOOK --leader'
-
 /** Users are served again at once, so this comes before the fix of the cause. */
 export const movesLead = ({ id, cure }: Finding): boolean =>
-  id === 'users-unserved' && cure.startsWith(moveLead)
+  id === 'users-unserved' && openingCommand(cure)?.given['leader'] !== undefined
 
 export const restoresFiles = ({ id, fix }: Finding): boolean => id === 'start-files-lost' && fix !== undefined
 
@@ -82,7 +81,7 @@ function slowBlocks(snapshot: Snapshot, roster: Roster): Finding[] {
       cure:
         successor === undefined
           ? `inspect the load and the disk, ${inspect}`
-          : `${moveLead} ${successor}; that helps if the leader is the slow one. Inspect its load and its disk, ${inspect}`,
+          : advice`${evha('restart', { leader: successor })}; that helps if the leader is the slow one. Inspect its load and its disk, ${inspect}`,
       evidence: `the times in the blocks of the last minute; ${withoutCause(snapshot, roster)}`,
     }),
   ]
@@ -103,8 +102,9 @@ function unservedUsers(snapshot: Snapshot, roster: Roster): Finding[] {
       why: 'users who send there wait, and are refused after two minutes',
       cure:
         successor === undefined
-          ? (cause?.cure ?? `read the proxy's log on ${proxy}: journalctl -u 'evha-proxy-*' -n 50`)
-          : `${moveLead} ${successor}`,
+          ? (cause?.cure ??
+            advice`read the proxy's log ${onHost(proxy, "journalctl -u 'evha-proxy-*' -n 50")}`)
+          : evha('restart', { leader: successor }),
       evidence: `${seen}; ${cause === undefined ? withoutCause(snapshot, roster) : `${cause.host}: ${cause.what}`}`,
     })
   })
@@ -119,7 +119,9 @@ export const cannotStartAgain = (name: string, without: string, roster: Roster):
   blocks('start-files-lost', name, {
     what: `it runs, but could not start again without ${without}`,
     why: oneVoteLess,
-    cure: repairOf(name, roster) ?? `bring the other members back first, then: evha repair RUNBOOK ${name}`,
+    cure:
+      repairOf(name, roster) ??
+      advice`bring the other members back first, ${andThen(evha('repair', { node: name }))}`,
     evidence: 'those files are missing, damaged or unreadable on its host',
   })
 
@@ -127,7 +129,7 @@ function restorable(spec: NodeSpec, files: readonly LostFile[]): Finding {
   const finding = blocks('start-files-lost', spec.name, {
     what: `a file for its start is lost: ${lossesInWords(files)}`,
     why: oneVoteLess,
-    cure: "evha check RUNBOOK --fix; it restores the guard's copy, and stops nothing",
+    cure: advice`${evha('check', { fix: true })}; it restores the guard's copy, and stops nothing`,
     evidence: 'its guard has a copy of the file from the time before',
   })
   const undo = 'what was left of a file stays beside it, as FILE.evha-damaged'
@@ -142,7 +144,7 @@ function changedFindings(spec: NodeSpec, { paths, refusal }: ChangedFiles = { pa
       warns('start-files-untried', spec.name, {
         what: `${changed}, and no node has tried that`,
         why: 'if the node refuses the change, this member does not come back after its next crash or hand-over',
-        cure: 'evha check RUNBOOK --fix; it starts a node on trial with these files, and stops nothing',
+        cure: advice`${evha('check', { fix: true })}; it starts a node on trial with these files, and stops nothing`,
         evidence: "the times of those files, and the guard's copies",
       }),
     ]

@@ -1,4 +1,5 @@
 // A block that no blob can hold, and the setting that lets wallets make one.
+import { type Advice, advice, commandsIn, wait } from '../../base/advice.ts'
 import { oversizedFinding } from '../../chain/da/oversized.ts'
 import { everyNode, type Finding } from '../../step-kit/finding.ts'
 import { onCluster, scrapeFindings } from '../full-blocks.ts'
@@ -34,9 +35,9 @@ const effects: readonly Finding['id'][] = [
 ]
 
 /** The blocks that no repair mends, and what to do about their effects. */
-const curesBehind: Partial<Record<Finding['id'], string>> = {
+const curesBehind: Partial<Record<Finding['id'], Advice>> = {
   'block-too-large': 'fix block-too-large first, and then check again',
-  'chain-waits-for-clock': 'wait for the time that chain-waits-for-clock names, and then check again',
+  'chain-waits-for-clock': advice`${wait} for the time that chain-waits-for-clock names, and then check again`,
 }
 
 /** Beside such a block its effects have no fix of their own. */
@@ -44,6 +45,8 @@ export function behindOversized(findings: readonly Finding[]): readonly Finding[
   const [cure] = findings.flatMap(({ id, level }) => (level === 'blocks' ? (curesBehind[id] ?? []) : []))
   if (cure === undefined) return findings
   return findings.map((one) =>
-    effects.includes(one.id) || one.cure.includes('evha repair') ? { ...one, cure } : one,
+    effects.includes(one.id) || commandsIn(one.cure).some(({ verb }) => verb === 'repair')
+      ? { ...one, cure }
+      : one,
   )
 }

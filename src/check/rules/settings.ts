@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, evha, ifSo } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import type { DaAnswers } from '../../chain/da/answers.ts'
 import {
@@ -76,7 +77,7 @@ function losesBlocks({ spec, config }: MemberSettings): Finding[] {
     blocks('node-setting', spec.name, {
       what: losing.problem,
       why: losing.why,
-      cure: `evha restart RUNBOOK --config ${safeThreshold}; if a variable of the unit sets it, remove that variable first`,
+      cure: advice`${evha('restart', { config: safeThreshold })}; if a variable of the unit sets it, remove that variable first`,
       evidence: `evnode.yaml, and the flags and variables of ${spec.unit} above it`,
     }),
   ]
@@ -126,7 +127,7 @@ function otherBinaries(members: readonly MemberSettings[]): Finding[] {
       warns('binary-differs', spec.name, {
         what: `it has a different binary than ${first.spec.name}`,
         why: 'members with different binaries may compute different blocks',
-        cure: '`evha restart RUNBOOK --binary FILE` gives every node the same binary, one after the other',
+        cure: advice`${cited('restart', { binary: 'FILE' })} gives every node the same binary, one after the other`,
         evidence: `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
       }),
     )
@@ -135,15 +136,14 @@ function otherBinaries(members: readonly MemberSettings[]): Finding[] {
 function oldRelease({ spec, binary }: MemberSettings): Finding[] {
   const found = knownFaults(binary)
   if (found === null) return []
-  const cure = `${upgradeCure}; \`evha restart RUNBOOK --binary FILE\` updates the members one after the other`
-  return [
-    warns('binary-old', spec.name, {
-      what: found.problem,
-      why: found.why,
-      cure,
-      evidence: `its \`version\`: ${binary.version.slice(0, 80)}`,
-    }),
-  ]
+  const cure = advice`${upgradeCure}; ${cited('restart', { binary: 'FILE' })} updates the members one after the other`
+  const finding = warns('binary-old', spec.name, {
+    what: found.problem,
+    why: found.why,
+    cure,
+    evidence: `its \`version\`: ${binary.version.slice(0, 80)}`,
+  })
+  return [{ ...finding, about: ['release'] }]
 }
 
 /** Earlier releases of evha made such a member poll. */
@@ -153,7 +153,7 @@ function loggedKey({ spec, config: { daAddress } }: MemberSettings): Finding[] {
     warns('da-key-logged', spec.name, {
       what: `it logs the key in its DA address at each start, because that address has ${pollUser}`,
       why: 'anyone who reads its journal or your log collector can use that key',
-      cure: `evha restart RUNBOOK takes ${pollUser} out; then get a new key, because the logs keep this one`,
+      cure: advice`${evha('restart')} takes ${pollUser} out; then get a new key, because the logs keep this one`,
       evidence: 'da.address has a path or a query',
     }),
   ]
@@ -162,15 +162,15 @@ function loggedKey({ spec, config: { daAddress } }: MemberSettings): Finding[] {
 function notPolling(member: MemberSettings, da: DaAnswers | undefined): Finding[] {
   const { takesLogin = null, limit } = da ?? {}
   const { spec, config, binary, following, isDaAddressFixed } = member
-  const found = (because: string, cure: string, seen: string) => [subscribes(spec.name, because, cure, seen)]
-  const upgrade = `\`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`
+  const found = (because: string, cure: Advice, seen: string) => [subscribes(spec.name, because, cure, seen)]
+  const upgrade = advice`${cited('restart', { binary: 'FILE' })} with ev-node ${knownVersion}`
   if (!needsPolling(binary)) return []
   if (!canPoll(binary)) return [buildCannotPoll(spec.name, upgrade)]
   if (isPolled(config.daAddress))
     return following === 'subscribes'
       ? found(
           'its process has subscribed in spite of the user name in its DA address',
-          `if you have changed the address since its start: evha restart RUNBOOK; if not, this build ignores the name: ${upgrade}`,
+          advice`if you have changed the address since its start: ${ifSo(evha('restart'))}; if not, this build ignores the name: ${ifSo(upgrade)}`,
           'the log of its process has `starting follow loop`',
         )
       : []
@@ -187,7 +187,7 @@ function notPolling(member: MemberSettings, da: DaAnswers | undefined): Finding[
     'its DA address has no user name',
     isDaAddressFixed
       ? `in the flag that \`systemctl cat ${spec.unit}\` shows, write the address as http://${pollUser}HOST:PORT, then: systemctl daemon-reload; the member polls from its next start`
-      : 'evha restart RUNBOOK',
+      : evha('restart'),
     'da.address in its evnode.yaml and its unit',
   )
 }
@@ -203,7 +203,7 @@ function unprovedBuild(
     warns('build-unproved', spec.name, {
       what: 'evha has not yet tested that the guard can stop this build from signing',
       why: "the guard's packet filter depends on how the node uses Raft; if the filter fails, a leader with an outdated store can sign heights twice",
-      cure: 'evha restart RUNBOOK; it tests the build on a throwaway cluster',
+      cure: advice`${evha('restart')}; it tests the build on a throwaway cluster`,
       evidence: `no member has sha256 ${sha256.slice(0, 12)}… in ${provedDir(spec)}`,
     }),
   ]
@@ -242,7 +242,14 @@ function shortTimeouts(
     wanted.leaseMs,
     wanted.sendMs,
   ].map(durationText)
-  const cure = `\`evha restart RUNBOOK --config raft.heartbeat_timeout=${heartbeat} --config raft.election_timeout=${election} --config raft.leader_lease_timeout=${lease} --config raft.send_timeout=${send}\``
+  const cure = cited('restart', {
+    config: [
+      `raft.heartbeat_timeout=${heartbeat}`,
+      `raft.election_timeout=${election}`,
+      `raft.leader_lease_timeout=${lease}`,
+      `raft.send_timeout=${send}`,
+    ],
+  })
   if (isTooShort(config.raft, rttMs)) {
     const far = distantNodes(links)
     return [
@@ -282,7 +289,7 @@ function shortLog(member: MemberSettings): Finding[] {
     warns('trailing-logs-few', spec.name, {
       what: `its Raft log holds only the last ${duration(reachMs)} of blocks`,
       why: 'a member that is down for longer cannot catch up from the log, and needs another source for the missing blocks',
-      cure: `\`evha restart RUNBOOK --config raft.trailing_logs=${wanted}\` keeps ${duration(logMinMs)}`,
+      cure: advice`${cited('restart', { config: `raft.trailing_logs=${wanted}` })} keeps ${duration(logMinMs)}`,
       evidence: `raft.trailing_logs is ${trailingLogs}, with ${entriesPerBlock} entries a block of ${config.blockTimeMs} ms`,
     }),
   ]

@@ -1,3 +1,4 @@
+import { advice, andThen, evha } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { sh } from '../../base/command.ts'
 import { dayMs } from '../../base/time-words.ts'
@@ -73,7 +74,7 @@ function proposerFindings({ spec, config, publicKey }: MemberSettings, proposer:
     blocks('key-not-proposer', name, {
       what: 'its key is not the one that signs the chain now',
       why: 'this member follows and votes, but exits each time it is elected',
-      cure: `copy signer.json and its passphrase from the leader to ${name}, with owner and mode; then: evha restart RUNBOOK`,
+      cure: advice`copy signer.json and its passphrase from the leader to ${name}, with owner and mode; ${andThen(evha('restart'))}`,
       evidence: `the address of its public key is not the proposer ${proposer}`,
     }),
   ]
@@ -90,7 +91,7 @@ function kmsFindings({ spec, config }: MemberSettings, leader: MemberSettings | 
     warns('kms-key-differs', name, {
       what: `it uses a different KMS key than ${leads}, which signs the chain now`,
       why: 'unless both names mean the same key, this member exits each time it is elected',
-      cure: `give ${name} the signer settings of ${leads}; then: evha restart RUNBOOK`,
+      cure: advice`give ${name} the signer settings of ${leads}; ${andThen(evha('restart'))}`,
       evidence: `${key} is ${own}; ${leads} has ${signing || 'a key file'}`,
     }),
   ]
@@ -99,7 +100,7 @@ function kmsFindings({ spec, config }: MemberSettings, leader: MemberSettings | 
 /** Configuration management may write the files of the single sequencer back at any time. */
 function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
   const { name, unit } = spec
-  const cure = `evha repair RUNBOOK ${name}`
+  const cure = evha('repair', { node: name })
   const { dropIn, spare } = memberFenceFiles(spec)
   const found: Finding[] = []
   if (damage === 'raft')
@@ -128,7 +129,7 @@ function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
       ...warns('fence-missing', name, {
         what: 'its unit lacks the drop-in that refuses a start without Raft',
         why: 'if an old evnode.yaml comes back, the node signs blocks alone, beside the cluster',
-        cure: 'evha check RUNBOOK --fix',
+        cure: evha('check', { fix: true }),
         evidence: `there is no ${dropIn}`,
       }),
       fix: {
@@ -157,7 +158,7 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
       ...warns('restart-policy', name, {
         what: `systemd does not always restart ${unit}`,
         why: 'a leader exits when it loses the leadership, and expects systemd to restart it',
-        cure: 'evha check RUNBOOK --fix',
+        cure: evha('check', { fix: true }),
         evidence: seen(`Restart=${restart || 'no'}`),
       }),
       fix: setsKey(spec, 'Service', 'Restart', 'always'),
@@ -177,7 +178,7 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
       ...warns('start-limit', name, {
         what: `after ${limitBurst} starts within ${limitInterval} systemd leaves ${unit} down`,
         why: 'members may restart several times while the cluster elects a leader',
-        cure: 'evha check RUNBOOK --fix',
+        cure: evha('check', { fix: true }),
         evidence: seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
       }),
       fix: setsKey(spec, 'Unit', 'StartLimitIntervalSec', '0'),
@@ -187,7 +188,7 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
       warns('restarted-often', name, {
         what: `systemd has restarted ${unit} ${restarts} times`,
         why: 'the member was down each time, and if it led, the chain paused',
-        cure: `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE; when the cause is fixed: systemctl reset-failed ${unit}`,
+        cure: advice`read its last lines: journalctl -u ${unit} > FILE; ${evha('explain-log', { file: 'FILE' })}; when the cause is fixed: systemctl reset-failed ${unit}`,
         evidence: seen(`NRestarts=${restarts}`),
       }),
     )

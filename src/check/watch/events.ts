@@ -1,5 +1,5 @@
 import { duration } from '../../base/time-words.ts'
-import type { Finding } from '../../step-kit/finding.ts'
+import { type Finding, type ShownFinding, shown } from '../../step-kit/finding.ts'
 import type { Absence } from '../roster.ts'
 import { absences } from '../verdict.ts'
 import { ageMs } from './readings.ts'
@@ -11,7 +11,7 @@ export interface WatchEvent {
   readonly state?: ClusterView['state']
   readonly node?: string
   readonly oldLeader?: string
-  readonly finding?: Finding
+  readonly finding?: ShownFinding
   readonly run?: string
 }
 
@@ -45,7 +45,7 @@ const pauseMinMs = 4_000
 const keyOf = ({ id, level, host }: Finding) => `${memberOut.includes(id) ? 'out' : id} ${level} ${host}`
 
 interface Tracked {
-  readonly finding: Finding
+  readonly finding: ShownFinding
   /** The case of the rule that made it. */
   readonly judgedIn: string | undefined
   readonly sinceMs: number
@@ -134,7 +134,8 @@ export class EventTracker {
 
   #found(view: ClusterView): WatchEvent[] {
     const cases = [...(view.verdict?.cases ?? [])]
-    return view.findings.flatMap(({ fix: _, ...finding }) => {
+    return view.findings.flatMap(({ fix: _, ...found }) => {
+      const finding = shown(found)
       if (finding.level === 'notes') return []
       const key = keyOf(finding)
       const { sinceMs = view.atMs, isAnnounced: wasAnnounced = false } = this.#findings.get(key) ?? {}

@@ -1,3 +1,4 @@
+import { advice, andThen, evha } from '../../base/advice.ts'
 import { fundsLastMs } from '../../chain/da/outlook.ts'
 import { highestHead } from '../../cluster/members.ts'
 import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
@@ -66,7 +67,7 @@ function ofSingle(verdict: Verdict, standing: Standing): Verdict {
   const cause = blocks('no-cluster', everyNode, {
     what: 'a single sequencer runs, and no member of a cluster answers',
     why: 'no node takes over when the sequencer fails',
-    cure: 'evha check RUNBOOK; then: evha migrate RUNBOOK',
+    cure: advice`${evha('check')}; ${andThen(evha('migrate'))}`,
     evidence: producingIn(standing, roster).says,
   })
   const hasRisen = roster.seats.some(({ height, status }) => (height ?? 0) > (status?.height ?? 0))

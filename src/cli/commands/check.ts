@@ -1,11 +1,12 @@
 import { type Command, Option } from 'commander'
+import { type Advice, evha } from '../../base/advice.ts'
 import { checkRunbook, unitFileFor } from '../../operate/check/check.ts'
 import { type Fixed, fixHosts, type PlannedFix } from '../../operate/check/fix.ts'
 import type { CheckReport } from '../../run/api.ts'
 import { failureOfCure } from '../../run/state/cure.ts'
 import { withRunbook } from '../../run/with-runbook.ts'
 import { loadRunbook } from '../../runbook/load.ts'
-import type { Finding } from '../../step-kit/finding.ts'
+import type { ShownFinding } from '../../step-kit/finding.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { printable } from '../../ui/printable.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
@@ -82,21 +83,22 @@ function nextAfter(
   runbook: string,
   { stateDir }: SharedOptions,
 ): string[] {
-  const command = (words: string) => `  ${withRunbook(`evha ${words}`, runbook, stateDir)}`
+  const command = (next: Advice) => `  ${withRunbook(next, runbook, stateDir)}`
   if (findings.some(({ id }) => id === 'evha-outdated'))
     return ['install the newer evha before you fix anything']
   const curable = findings.filter(({ fix }) => fix !== undefined).length
-  if (curable > 0) return [`evha can fix ${curable} of these:`, command('check RUNBOOK --fix')]
+  if (curable > 0) return [`evha can fix ${curable} of these:`, command(evha('check', { fix: true }))]
   if (isCluster) return []
-  const verb = isNew === true ? 'bootstrap' : loadRunbook(runbook).staging ? 'migrate' : 'rehearse'
+  const next =
+    isNew === true ? evha('bootstrap') : loadRunbook(runbook).staging ? evha('migrate') : evha('rehearse')
   return ok
-    ? ['continue with:', command(`${verb} RUNBOOK`)]
-    : ['after these fixes, continue with:', command('check RUNBOOK')]
+    ? ['continue with:', command(next)]
+    : ['after these fixes, continue with:', command(evha('check'))]
 }
 
 /** The same command would fail in the same way, so it is no cure. */
 function withoutFailedCures({ report, done }: Fixed): CheckReport {
-  const renewed = <One extends Pick<Finding, 'host' | 'what' | 'cure'>>(one: One): One => {
+  const renewed = <One extends Pick<ShownFinding, 'host' | 'what' | 'cure'>>(one: One): One => {
     const why = done?.find(({ host, what }) => host === one.host && what === one.what)?.failed ?? null
     return why === null
       ? one
@@ -111,7 +113,7 @@ function withoutFailedCures({ report, done }: Fixed): CheckReport {
 
 const afterFailedFix = (runbook: string, { stateDir }: SharedOptions) => [
   'a fix has failed, and repeating it will not help. Remove the cause that its line `not fixed` names; then type:',
-  `  ${withRunbook('evha check RUNBOOK', runbook, stateDir)}`,
+  `  ${withRunbook(evha('check'), runbook, stateDir)}`,
 ]
 
 async function watch(runbook: string, shared: SharedOptions, everyMs: number): Promise<Result> {
@@ -174,7 +176,7 @@ function notDone(
     exitCode: 4,
     last: [
       `nothing was changed: ${refusal}; to apply these fixes:`,
-      `  ${withRunbook('evha check RUNBOOK --fix --yes', runbook, shared.stateDir)}`,
+      `  ${withRunbook(evha('check', { fix: true, yes: true }), runbook, shared.stateDir)}`,
     ],
   }
 }

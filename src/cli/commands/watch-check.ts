@@ -1,6 +1,6 @@
 import { preflight } from '../../operate/check/check.ts'
 import { repeat, withKeptHosts } from '../../operate/watch/session.ts'
-import type { CheckReport, Finding } from '../../run/api.ts'
+import type { CheckReport, ShownFinding } from '../../run/api.ts'
 import { counted } from '../../ui/figures.ts'
 import { printable } from '../../ui/printable.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
@@ -46,7 +46,7 @@ export async function watchCheck(
 }
 
 /** A finding stays the same when only its figures change. */
-const keyOf = ({ id, level, host, what }: Finding) =>
+const keyOf = ({ id, level, host, what }: ShownFinding) =>
   `${id} ${level} ${host} ${what.replaceAll(/\d+(\.\d+)?/g, 'N')}`
 
 /** New findings, the worst first, then the resolved ones, one a line. */

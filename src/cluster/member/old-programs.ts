@@ -1,5 +1,6 @@
 // A new run counts on the guard and the launcher of this evha. A way back, a repair and a resumed run ask for neither.
 
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { hasOldGuard } from '../../host/guard/member-guard.ts'
@@ -17,7 +18,7 @@ export async function refuseOldPrograms(context: NodesContext): Promise<void> {
   if (old.length > 0 && (await newerOn(context)) === null)
     throw blocked(
       `another version of evha has installed ${old.join(', ')}`,
-      '`evha check RUNBOOK --fix` updates them, and stops no node; then `evha resume`',
+      advice`${cited('check', { fix: true })} updates them, and stops no node; ${thenResume}`,
     )
 }
 

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { permitDirs } from '../../host/fence/permits.ts'
 import { restorePeer } from '../../host/files/before.ts'
@@ -41,7 +42,7 @@ export async function restoreHost(context: StepContext<MemberFacts>, host: Host)
 export const furtherThanJournal = (seen: string) =>
   blocked(
     `${seen}, which this journal does not know; nothing was removed`,
-    'bring a majority of the hosts back, or type `evha recover RUNBOOK`',
+    advice`bring a majority of the hosts back, or type ${cited('recover')}`,
   )
 
 /** Throws when a node has its permit, so that its store may hold blocks of the chain. */

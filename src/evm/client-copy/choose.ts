@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { changes, reads, script } from '../../base/command.ts'
 import { heightOf } from '../../chain/head.ts'
 import { runOk, stuck } from '../../step-kit/run-command.ts'
@@ -41,7 +42,7 @@ export async function choosePeers(
       if (own !== null && (await isPruned(context, context.source, height, head - 1)))
         throw stuck(
           `${why}. It cannot follow the chain either, because block ${height + 1} is pruned`,
-          `\`evha abort\`; then ${noDonorCure}`,
+          advice`${cited('abort')}; then ${noDonorCure}`,
         )
       if (search.refused.length > 0) context.tell(`${why}. So its client follows the chain`)
       continue

@@ -1,3 +1,4 @@
+import { advice, cited, onHost, thenResume } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { withDirectCopy } from '../../host/copy/direct-ways.ts'
@@ -129,7 +130,7 @@ async function bySource(context: ClientContext, peers: readonly CopyPeer[], memb
     if (search?.donor === null && fromOf(context) === '')
       throw stuck(
         `${name}: ${noDonorInWords(search)}`,
-        `\`evha check RUNBOOK\` says how the clients stand; then \`evha resume\`. Or \`evha abort\`, and ${noDonorCure}`,
+        advice`${cited('check')} says how the clients stand; ${thenResume}. Or ${cited('abort')}, and ${noDonorCure}`,
       )
     for (const why of search?.refused ?? []) context.tell(`no donor for ${name}: ${why}`)
     const own = isAtRest ? await layoutOfTaker(context, one.peer, flags) : null
@@ -137,7 +138,7 @@ async function bySource(context: ClientContext, peers: readonly CopyPeer[], memb
     if (unfit !== null)
       throw stuck(
         `${name} cannot run on the snapshot: ${unfit.why}`,
-        `give the client of ${name} the same pruning, or put another snapshot there; then \`evha resume\``,
+        advice`give the client of ${name} the same pruning, or put another snapshot there; ${thenResume}`,
       )
     const donor = search?.donor ?? null
     const group = groups.find((other) => other.donor?.host === donor?.host)
@@ -253,7 +254,7 @@ async function restNow(context: StepContext): Promise<DirectoryState> {
 const torn = ({ source }: StepContext, why: string) =>
   stuck(
     `${source.spec.name}: ${why}`,
-    `put a whole, still copy of a client's data there (a mounted snapshot of its volume, or a copy made while the client was stopped), then \`evha resume\`; or \`evha abort\` and a runbook with execution.warmUp: follow`,
+    advice`put a whole, still copy of a client's data there (a mounted snapshot of its volume, or a copy made while the client was stopped), ${thenResume}; or ${cited('abort')} and a runbook with execution.warmUp: follow`,
   )
 
 async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<void> {
@@ -266,11 +267,11 @@ async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<v
   if (asked.exitCode === clientIsUp)
     throw stuck(
       `${name}: ${said} although ${client.unit} was stopped, so evha does not replace its data`,
-      `name the unit that runs the client in the runbook (nodes[].execution.unit), or end that process on ${name}; then \`evha resume\``,
+      advice`name the unit that runs the client in the runbook (nodes[].execution.unit), or end that process on ${name}; ${thenResume}`,
     )
   throw stuck(
     `${name}: putting the copy in place ended with exit ${asked.exitCode}: ${said}`,
-    `see on ${name}: systemctl status ${client.unit}; then \`evha resume\`, which continues there`,
+    advice`see ${onHost(name, `systemctl status ${client.unit}`)}; ${thenResume}, which continues there`,
   )
 }
 
@@ -288,7 +289,7 @@ async function verifyAndSettleCopy(context: ClientContext, one: CopyPeer): Promi
   if (head === null)
     throw stuck(
       `${name}: its execution client does not answer on its copied data`,
-      `read its log on ${name}: journalctl -u ${client.unit}; ${where}; then \`evha resume\``,
+      advice`read its log ${onHost(name, `journalctl -u ${client.unit}`)}; ${where}; ${thenResume}`,
     )
   if (!context.dryRun) {
     const [own, other] = await Promise.all([
@@ -301,7 +302,7 @@ async function verifyAndSettleCopy(context: ClientContext, one: CopyPeer): Promi
     if (own === null || own !== other)
       throw stuck(
         `${name}: on its copied data its execution client has another block ${head} (${own ?? 'none'}) than that of ${context.source.spec.name} (${other ?? 'none'})`,
-        `${fromOf(context) || "the donor's data"} is no copy of this chain's client; ${where}; \`evha abort\`, and fix execution.copyFrom`,
+        advice`${fromOf(context) || "the donor's data"} is no copy of this chain's client; ${where}; ${cited('abort')}, and fix execution.copyFrom`,
       )
     context.tell(`${name}: its execution client stands on the copied data, at block ${head}`)
   }

@@ -1,5 +1,6 @@
 // A client that does not work on its copy. The next attempt makes a new one.
 
+import { advice, cited, onHost } from '../../base/advice.ts'
 import { lastClientError } from '../../evnode/client-rules.ts'
 import { lastLogOf, readEnds } from '../../host/systemd/systemd.ts'
 import { runOk, stuck } from '../../step-kit/run-command.ts'
@@ -20,7 +21,7 @@ export async function refuseCrashed(context: ClientContext, one: CopyPeer, endsM
   await runOk(context, peer, markFailed(client, madePath(context, peer.spec, client)))
   throw stuck(
     `${name}: its execution client crashes on the copied data: ${error ?? 'its journal does not say why'}`,
-    `read its log on ${name}: journalctl -u ${client.unit}; \`evha resume\` makes a new copy. If that crashes too: \`evha abort\`, and ${snapshotCure}`,
+    advice`read its log ${onHost(name, `journalctl -u ${client.unit}`)}; ${cited('resume')} makes a new copy. If that crashes too: ${cited('abort')}, and ${snapshotCure}`,
   )
 }
 

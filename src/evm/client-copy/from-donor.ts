@@ -1,6 +1,7 @@
 // Copies a running client's data: passes while it runs, and a last one while its process is paused (decision 0007).
 
 import { posix } from 'node:path'
+import { advice, cited } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { changes, sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
@@ -88,12 +89,12 @@ export async function copyFromDonor(given: CopyContext, donor: Donor, tree: Othe
     if (await (donor.isMember ? withWalletsAway(given, source, last) : last())) return total
     throw stuck(
       `the copy still differs from the paused client of ${source.spec.name}`,
-      '`evha resume` copies the difference',
+      advice`${cited('resume')} copies the difference`,
     )
   })
 }
 
-const pausesNoClient = `\`evha abort\`; then ${snapshotCure}. Or \`evha resume\` when the chain is less busy`
+const pausesNoClient = advice`${cited('abort')}; then ${snapshotCure}. Or ${cited('resume')} when the chain is less busy`
 
 /** Repeats a pass, which returns its bytes. Throws unless the last one is short enough for the pause. */
 export async function untilShortPass(context: CopyContext, pass: () => Promise<number>): Promise<void> {
@@ -136,7 +137,7 @@ export async function whilePaused<T>(
     if (isMember && !(await isFollower(context, host)))
       throw stuck(
         `${name} is no follower any more, so its execution client is not paused`,
-        '`evha resume` continues with another donor',
+        advice`${cited('resume')} continues with another donor`,
       )
     await runOk(context, host, pause(task))
   }

@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { ownClientWords } from '../../evnode/client-command.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
@@ -176,12 +177,12 @@ async function untilItAnswers(
   if (first === null || first === 'ends')
     throw stuck(
       `${name}: the execution client that evha has installed ${first === null ? 'does not answer' : 'exits at each start'}; its log:\n${await runOk(context, host, lastLogOf(unit, 8))}`,
-      `install what it lacks on ${name} (systemctl cat ${unit}), then \`evha resume\``,
+      advice`install what it lacks on ${name} (systemctl cat ${unit}), ${thenResume}`,
     )
   if (client.genesisHash !== '' && first !== client.genesisHash)
     throw stuck(
       `${name}: ${files.genesis} gives the genesis ${first}, but the chain has ${client.genesisHash}`,
-      'the file of the running client was changed since its first start: restore it, then `evha abort` and begin again',
+      advice`the file of the running client was changed since its first start: restore it, then ${cited('abort')} and begin again`,
     )
 }
 

@@ -1,3 +1,4 @@
+import { advice, evha } from '../../base/advice.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { batchOf, dialRoundMs, redialMs, rethFiles } from '../../evnode/reth-network.ts'
 import { withOwnNodes } from '../../evnode/reth-settings.ts'
@@ -121,13 +122,13 @@ function mendable(
     ],
     undo: `remove the lines with "# evha" from the client's ${rethFiles.settings}, and restart the client`,
   }
-  const cure = 'evha check RUNBOOK --fix'
+  const cure = evha('check', { fix: true })
   const finding =
     missed.length > 0
       ? levelOf(context)('mesh-gap', name, {
           what: `its execution client is not connected to the client of ${namesOf(missed)}`,
           why: loss,
-          cure: `${cure}; if they stay apart for a minute, open TCP ${missed.map(portOf).join(', ')} for ${one.host.spec.address}`,
+          cure: advice`${cure}; if they stay apart for a minute, open TCP ${missed.map(portOf).join(', ')} for ${one.host.spec.address}`,
           evidence,
         })
       : warns('mesh-not-kept', name, {

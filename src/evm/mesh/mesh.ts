@@ -1,5 +1,6 @@
 // Makes the execution clients peers of each other, so that a transaction given to any of them reaches the leader.
 
+import { textOf } from '../../base/advice.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { admin, dialRoundMs, peersIn, redialMs } from '../../evnode/reth-network.ts'
 import { type TrustedNodes, withOwnNodes } from '../../evnode/reth-settings.ts'
@@ -146,7 +147,7 @@ async function keep(
   )
 }
 
-const withCure = ({ cause, cure }: Obstacle) => `${cause}; ${cure}`
+const withCure = ({ cause, cure }: Obstacle) => `${cause}; ${textOf(cure)}`
 
 /** What is wrong with the mesh, the loss for users first. */
 export const flawsOf = ({ clients, gaps, forgetful }: Mesh): string[] => [
@@ -156,7 +157,7 @@ export const flawsOf = ({ clients, gaps, forgetful }: Mesh): string[] => [
 
 export function notesOf(mesh: Mesh): string[] {
   const strangers = strangersInWords(mesh.clients)
-  return [...flawsOf(mesh), ...(strangers === null ? [] : [`${strangers.what}: ${strangers.cure}`])]
+  return [...flawsOf(mesh), ...(strangers === null ? [] : [`${strangers.what}: ${textOf(strangers.cure)}`])]
 }
 
 /** The mesh from `apply`, for the fact of its step. */

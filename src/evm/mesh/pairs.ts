@@ -1,5 +1,6 @@
 // Which clients must be peers, what is in the way, and what users lose by it.
 
+import type { Advice } from '../../base/advice.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { networkFlags, networkSwitches, rethFiles } from '../../evnode/reth-network.ts'
 import type { TrustedNodes } from '../../evnode/reth-settings.ts'
@@ -14,7 +15,7 @@ export interface Obstacle {
   /** Where the cure is to be applied. */
   readonly host: string
   readonly cause: string
-  readonly cure: string
+  readonly cure: Advice
 }
 
 /** Two clients that exchange no transactions. */
@@ -165,7 +166,7 @@ export const distinct = (gaps: readonly Gap[]): Gap[] => [
 ]
 
 /** For full nodes that evha cannot reach; null when the runbook names some, and the members have no other peers. */
-export function strangersInWords(all: readonly MeshClient[]): { what: string; cure: string } | null {
+export function strangersInWords(all: readonly MeshClient[]): { what: string; cure: Advice } | null {
   const members = all.filter(({ isMember }) => isMember)
   // A client that has every member as a peer needs nothing.
   const asked = members.filter(({ admin }) => admin !== null)

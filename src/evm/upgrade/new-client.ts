@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { type Advice, advice, cited } from '../../base/advice.ts'
 import { changes, reads } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { Secret } from '../../base/secret.ts'
@@ -50,13 +51,13 @@ interface TextFile {
   readonly text: string
 }
 
-const refusal = ({ spec }: Host, what: string, cure: string) =>
+const refusal = ({ spec }: Host, what: string, cure: Advice) =>
   new EvhaError({
     kind: 'blocked',
     message: `${spec.name}: ${what}`,
     changedAnything: 'no',
     retryable: false,
-    hint: `no client was restarted; \`evha abort\` ends this restart. Then ${cure}`,
+    hint: advice`no client was restarted; ${cited('abort')} ends this restart. Then ${cure}`,
   })
 
 export async function installNewClient(

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { explainError, tooFarBack } from '../../evnode/log/errors.ts'
 import { clientIsDriven } from '../../host/files/beside.ts'
 import { onEach, runCommand, runOk, stuck } from '../../step-kit/run-command.ts'
@@ -70,12 +71,12 @@ async function restartIfStalled(
     if (tooFarBack.test(lastFatalError) && !filled.has(peer)) return true
     throw stuck(
       `${name}: the full node that syncs its execution client exits at each start: ${lastFatalError || 'its journal does not say why'}`,
-      `${explainError(lastFatalError)?.cure ?? `fix what it says on ${name}: ${see}`}; then \`evha resume\``,
+      advice`${explainError(lastFatalError)?.cure ?? `fix what it says on ${name}: ${see}`}; ${thenResume}`,
     )
   }
   if (stalledMs < stalledMaxMs) return false
   throw stuck(
     `${name}: its execution client has made no progress for ${Math.round(stalledMs / 60_000)} min (block ${one.last?.client ?? 'unknown'}, the chain is at ${one.last?.head ?? 'unknown'})`,
-    `find the cause on ${name}: ${see}, and the client's own log; then \`evha resume\``,
+    advice`find the cause on ${name}: ${see}, and the client's own log; ${thenResume}`,
   )
 }

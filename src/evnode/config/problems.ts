@@ -1,3 +1,4 @@
+import type { Advice } from '../../base/advice.ts'
 import type { NodeConfig } from './config.ts'
 import { losingThreshold, safeThreshold } from './database.ts'
 
@@ -5,7 +6,9 @@ import { losingThreshold, safeThreshold } from './database.ts'
 export interface Problem {
   readonly problem: string
   readonly why: string
-  readonly cure: string
+  readonly cure: Advice
+  /** The cure is another release, and the caller knows how to install one. */
+  readonly needsUpgrade?: true
 }
 
 /** `blocks` is false for a mere note. */

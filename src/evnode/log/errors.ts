@@ -1,19 +1,27 @@
+import { type Advice, advice, cited } from '../../base/advice.ts'
 import { exceedsBlob, largerBuild } from '../blob-limit.ts'
 
 /** The meaning of a node's last error. */
 export interface KnownError {
   readonly cause: string
-  readonly cure: string
+  readonly cure: Advice
   /** True when evha prevents it in a migration. */
   readonly prevented: boolean
 }
 
-type Entry = readonly [pattern: RegExp, error: KnownError]
+/** The node whose log it is. */
+interface Named {
+  readonly name: string
+  readonly unit: string
+}
 
-const entry = (pattern: RegExp, cause: string, cure: string, prevented = true): Entry => [
-  pattern,
-  { cause, cure, prevented },
-]
+type Cure = Advice | ((node: Named) => Advice)
+type Entry = readonly [pattern: RegExp, error: KnownError, cureOn: (node: Named) => Advice]
+
+function entry(pattern: RegExp, cause: string, cure: Cure, prevented = true): Entry {
+  const cureOn = typeof cure === 'function' ? cure : () => cure
+  return [pattern, { cause, cure: cureOn({ name: 'NODE', unit: 'UNIT' }), prevented }, cureOn]
+}
 
 const neverIn = /bootstrap only works on new clusters/
 
@@ -89,7 +97,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     diskFull,
     'the disk is full',
-    'make room on the disk that `df -h` shows as full, then restart the node; `evha check RUNBOOK` says whether its store is damaged',
+    advice`make room on the disk that \`df -h\` shows as full, then restart the node; ${cited('check')} says whether its store is damaged`,
     false,
   ),
   entry(
@@ -107,7 +115,8 @@ export const knownErrors: readonly Entry[] = [
   entry(
     outOfMemory,
     'the node has too little memory',
-    'see what limits it: `free -m`, and `systemctl show UNIT -p MemoryMax -p LimitAS -p LimitDATA`; give it more, then restart the node',
+    ({ unit }) =>
+      `see what limits it: \`free -m\`, and \`systemctl show ${unit} -p MemoryMax -p LimitAS -p LimitDATA\`; give it more, then restart the node`,
     false,
   ),
   entry(
@@ -120,13 +129,14 @@ export const knownErrors: readonly Entry[] = [
   entry(
     exceedsBlob,
     'a block is larger than a blob, so the node exits whenever it submits that block',
-    `\`evha check RUNBOOK\` names the block; only a larger limit helps, in DA and in the node: ${largerBuild()}`,
+    advice`${cited('check')} names the block; only a larger limit helps, in DA and in the node: ${largerBuild()}`,
     false,
   ),
   entry(
     /Raft is off in its flags or in/,
     "the member has a single sequencer's configuration, and evha's fence keeps it from signing beside the cluster",
-    '`evha repair RUNBOOK NODE` restores it; then put the new unit and evnode.yaml into your configuration management',
+    ({ name }) =>
+      advice`${cited('repair', { node: name })} restores it; then put the new unit and evnode.yaml into your configuration management`,
   ),
   entry(
     /local bind address is not advertisable/,
@@ -198,13 +208,13 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /failed to read JWT secret from file|JWT secret file '.*' is empty|failed to decode JWT secret/,
     'the file of --evm.jwt-secret-file is missing, not readable for the service user, or not hex',
-    "copy the secret of this host's execution client there, mode 0600, owned by the service user; `evha check` tests it",
+    advice`copy the secret of this host's execution client there, mode 0600, owned by the service user; ${cited('check', { runbook: null })} tests it`,
     false,
   ),
   entry(
     /prevStateRoot mismatch at height/,
     'the execution client has another state before that block than the chain; at height 0 it has another genesis',
-    "initialize the client with the chain's genesis file and let it sync again; `evha check` compares the clients of all hosts",
+    advice`initialize the client with the chain's genesis file and let it sync again; ${cited('check', { runbook: null })} compares the clients of all hosts`,
     false,
   ),
   entry(
@@ -216,7 +226,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /execution layer is behind, syncing blocks/,
     'the execution client lacks blocks, and the node replays them from its store; a leader makes no block meanwhile, but keeps the lead',
-    'nothing: it continues by itself; `evha explain-log FILE` estimates how long',
+    advice`nothing: it continues by itself; ${cited('explain-log', { file: 'FILE' })} estimates how long`,
   ),
   entry(
     /Too deep reorg/,
@@ -227,7 +237,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /panic: close of closed channel/,
     'a follower could not start, and this line hides the reason: most often its execution client refuses to go back to the newest block of the store, or does not take its secret',
-    "see what `evha check` says of this host's execution client; where it says nothing, give the node a newer copy of the store",
+    advice`see what ${cited('check', { runbook: null })} says of this host's execution client; where it says nothing, give the node a newer copy of the store`,
     false,
   ),
   entry(
@@ -239,19 +249,22 @@ export const knownErrors: readonly Entry[] = [
   entry(
     payloadRefused,
     'the execution client refuses a block that it has built. After a lost lead ev-reth builds on the state of the block that Raft never committed; the node stops at every start',
-    "a member's guard takes the client back: `evha check RUNBOOK --fix` installs the present one. If the member stays out, type `evha repair RUNBOOK NODE`. On another node restart the client, without --engine.allow-unwind-canonical-header",
+    ({ name }) =>
+      advice`a member's guard takes the client back: ${cited('check', { fix: true })} installs the present one. If the member stays out, type ${cited('repair', { node: name })}. On another node restart the client, without --engine.allow-unwind-canonical-header`,
     false,
   ),
   entry(
     /invalid last app hash/,
     "the application's state does not fit the node's store: the host lost power, or the node executed a block that Raft never committed. Every start ends this way",
-    '`evha check RUNBOOK` prints the command: `evha repair RUNBOOK NODE` while a majority of the members runs, otherwise `evha recover RUNBOOK`',
+    ({ name }) =>
+      advice`${cited('check')} prints the command: ${cited('repair', { node: name })} while a majority of the members runs, otherwise ${cited('recover')}`,
     false,
   ),
   entry(
     otherBlocks,
     "this node's store has other blocks than the cluster: it was restored or has signed alone, or a leader started from an old copy",
-    '`evha check RUNBOOK` compares the blocks of all members; if only this node differs, `evha repair RUNBOOK NODE` replaces its store',
+    ({ name }) =>
+      advice`${cited('check')} compares the blocks of all members; if only this node differs, ${cited('repair', { node: name })} replaces its store`,
   ),
   entry(
     /invalid timestamp, parent \d+ given \d+/,
@@ -341,7 +354,8 @@ export const knownErrors: readonly Entry[] = [
   entry(
     neverIn,
     'the Raft directory was not bootstrapped before a leader existed; this node fails the same way at every start',
-    '`evha repair RUNBOOK NODE` makes a new one where no leader can reach it; an empty directory would fail the same way',
+    ({ name }) =>
+      advice`${cited('repair', { node: name })} makes a new one where no leader can reach it; an empty directory would fail the same way`,
   ),
   entry(
     /signed header's Header is nil/,
@@ -352,13 +366,14 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /local height \(\d+\) ahead of raft \(\d+\)/,
     'its Raft directory is older than its store: normal for a moment when all nodes start again, otherwise a directory that was kept too long',
-    'wait for some restarts; if no node leads then, `evha recover RUNBOOK` continues from the highest store',
+    advice`wait for some restarts; if no node leads then, ${cited('recover')} continues from the highest store`,
     false,
   ),
   entry(
     /store may be behind Raft consensus/,
     'its store lacks blocks that the cluster has',
-    'start the other members first; then `evha repair RUNBOOK NODE` brings this node back',
+    ({ name }) =>
+      advice`start the other members first; then ${cited('repair', { node: name })} brings this node back`,
     false,
   ),
   entry(
@@ -404,7 +419,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /timestamp too far in future/,
     "a block's time is more than a minute ahead of this host's clock, so the node does not store it",
-    "compare `date -u` on the members, and set the wrong clock right. If that was the leader's, the chain waits for the block's time: `evha check RUNBOOK` says until when",
+    advice`compare \`date -u\` on the members, and set the wrong clock right. If that was the leader's, the chain waits for the block's time: ${cited('check')} says until when`,
     false,
   ),
   entry(
@@ -416,13 +431,13 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /failed to broadcast: validation failed/,
     'its peers refused a message. This happens now and then on a healthy node, and with every block on a node that signs heights again',
-    'if it comes with every block, `evha check RUNBOOK` compares the blocks of all members',
+    advice`if it comes with every block, ${cited('check')} compares the blocks of all members`,
     false,
   ),
   entry(
     /cannot rollback a finalized height/,
     'blocks that are already on DA cannot be taken back',
-    "do not use the node's rollback command; `evha rollback` returns to one sequencer with all blocks, and after `finish` `evha recover RUNBOOK`",
+    advice`do not use the node's rollback command; ${cited('rollback')} returns to one sequencer with all blocks, and after \`finish\` ${cited('recover')}`,
   ),
   entry(
     /permission denied/,
@@ -433,7 +448,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /GetNetInfo RPC: unavailable/,
     'the node does not run, or has no leader yet and keeps its RPC closed',
-    'derive the peer id from node_key.json: `evha peer-id FILE`',
+    advice`derive the peer id from node_key.json: ${cited('peer-id', { file: 'FILE' })}`,
   ),
   entry(
     /is already less than or equal to rollback height 18446744073709551615/,
@@ -443,7 +458,8 @@ export const knownErrors: readonly Entry[] = [
 ]
 
 /** The meaning of a line of a node's output; undefined when it is unknown. */
-export function explainError(line: string): KnownError | undefined {
+export function explainError(line: string, node?: Named): KnownError | undefined {
   const text = line.trim()
-  return knownErrors.find(([pattern]) => pattern.test(text))?.[1]
+  const [, known, cureOn] = knownErrors.find(([pattern]) => pattern.test(text)) ?? []
+  return known && node && cureOn ? { ...known, cure: cureOn(node) } : known
 }

@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, textOf } from '../../base/advice.ts'
 import { failureIn } from './ending.ts'
 import { explainError, isDiskFull, type KnownError } from './errors.ts'
 import { describeEvent } from './event-words.ts'
@@ -15,6 +16,7 @@ export interface StoryEntry {
 
 /** A known error of the node, listed once however often the log has it. */
 export interface ErrorSeen extends KnownError {
+  readonly cure: string
   readonly line: string
   readonly count: number
   readonly firstAtMs?: number
@@ -77,9 +79,9 @@ export class LogReader {
   #isOutOfOrder = false
   readonly #heights = new ProducedHeights()
   /** The cure for an error that has ended block production since the last block. */
-  #halted: string | undefined
+  #halted: Advice | undefined
   /** The cure for a full disk since the last block. The errors that follow it name other causes. */
-  #diskFull: string | undefined
+  #diskFull: Advice | undefined
   #produced: { from: number; to: number; count: number } | null = null
   readonly #twice = new Set<number>()
   readonly #first: StoryEntry[] = []
@@ -112,6 +114,7 @@ export class LogReader {
     this.#close()
     const errors = [...this.#errors].map(([known, { line, count, firstAtMs, lastAtMs }]) => ({
       ...known,
+      cure: textOf(known.cure),
       line,
       count,
       ...(firstAtMs === undefined ? {} : { firstAtMs }),
@@ -132,7 +135,7 @@ export class LogReader {
         .sort((one, other) => other.count - one.count)
         .slice(0, linesKept)
         .map(({ line, count }) => ({ line, count })),
-      next: this.#next(errors),
+      next: textOf(this.#next(errors)),
     }
   }
 
@@ -235,12 +238,12 @@ export class LogReader {
       count(this.#unexplained, key, text, line.atMs)
   }
 
-  #next(errors: readonly ErrorSeen[]): string {
+  #next(errors: readonly ErrorSeen[]): Advice {
     if (this.#twice.size > 0)
       return 'a height was produced twice here: stop every node, and compare the hashes of these heights on all of them before anything starts again'
     if (this.#isOutOfOrder)
       return 'the lines of this log are not in the order of time, so its end says nothing about the node: give them oldest first, as in `cat node.log.1 node.log`, or `journalctl` without -r'
-    if (this.#diskFull !== undefined) return `the disk is full: ${this.#diskFull}`
+    if (this.#diskFull !== undefined) return advice`the disk is full: ${this.#diskFull}`
     const last = this.#last
     if (last === undefined && this.#usage > 0)
       return 'the node printed its flags because it ended with an error: the line `Error: …` stands above them; give more of the log'
@@ -257,23 +260,23 @@ export class LogReader {
       if (known !== undefined) return known.cure
       return 'the node ended with an error that is not known here: read the last lines, and compare the binaries and the config of the nodes'
     }
-    if (this.#halted !== undefined) return `the node has halted block production: ${this.#halted}`
+    if (this.#halted !== undefined) return advice`the node has halted block production: ${this.#halted}`
     if (last.kind === 'halted') return 'the node was stopped cleanly: start it if it should run'
     if (last.kind === 'leaderLockLost')
-      return 'a leader that stops exits 1 by design: systemd starts it again. If the chain is down, start the other nodes; `evha check RUNBOOK` names them'
+      return advice`a leader that stops exits 1 by design: systemd starts it again. If the chain is down, start the other nodes; ${cited('check')} names them`
     if (last.kind === 'produced' || last.kind === 'syncing') return this.#afterWork(worst)
     return worst?.cure ?? 'no error is known in this log: see whether later lines tell more'
   }
 
-  #afterWork(worst: ErrorSeen | undefined): string {
+  #afterWork(worst: ErrorSeen | undefined): Advice {
     const works = 'it works at the end of this log'
     const { count: crashes, how } = this.#crashes
     if (crashes === 0)
       return worst === undefined
         ? `${works}: nothing to do`
-        : `${works}; for its earlier errors: ${worst.cure}`
+        : advice`${works}; for its earlier errors: ${worst.cure}`
     const cure = explainError(how)?.cure ?? 'find out why in the lines before that, and in `journalctl -k`'
-    return `${works}, but it has crashed ${crashes === 1 ? 'once' : `${crashes} times, last`} (${how}): ${cure}`
+    return advice`${works}, but it has crashed ${crashes === 1 ? 'once' : `${crashes} times, last`} (${how}): ${cure}`
   }
 }
 

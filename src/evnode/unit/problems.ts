@@ -1,4 +1,4 @@
-import { failureOf } from '../../base/errors.ts'
+import { advisedFailureOf } from '../../base/errors.ts'
 import type { Problem } from '../config/problems.ts'
 import { maySetSetting } from '../config/variables.ts'
 import { dangerousNames, unitEnvironment } from './environment.ts'
@@ -23,7 +23,7 @@ function commandProblems(unit: Unit): readonly Problem[] {
     nodeCommand(unit)
     return []
   } catch (thrown) {
-    const { message, hint } = failureOf(thrown)
+    const { message, hint } = advisedFailureOf(thrown)
     return [{ problem: message, why: 'evha must know and change the very command that runs', cure: hint }]
   }
 }

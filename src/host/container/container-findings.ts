@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { type Advice, advice, evha } from '../../base/advice.ts'
 import { reads, script, sh } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -9,7 +10,7 @@ import { everyLabelled, labelledLines } from '../labelled-lines.ts'
 import { confine, containerDir, unconfinedLine } from './compose-file.ts'
 import { containerFiles, launcherText, memberContainer } from './launcher.ts'
 
-const fix = 'evha check RUNBOOK --fix'
+const fix = evha('check', { fix: true })
 
 /** What an earlier evha left on the host of a member in a container. `secrets`: the files that its node reads. */
 export async function containerFindings(
@@ -31,7 +32,7 @@ export async function containerFindings(
   const value = labelledLines(said)
   const writes = all('writes').filter((path) => [spec.paths.evha, spec.paths.run].includes(path))
   const isCurrent = value('launcher') === hash('sha256', launcherText())
-  const exposed = (cure: string, evidence: string) =>
+  const exposed = (cure: Advice, evidence: string) =>
     warns('container-exposed', spec.name, {
       what: `its container can write ${spec.paths.evha}`,
       why: "the host's root runs scripts from there, so a fault of the node would reach the whole host",
@@ -43,7 +44,7 @@ export async function containerFindings(
     return [
       ...lost,
       {
-        ...exposed(`${fix}; evha restart RUNBOOK`, `${compose} mounts it without :ro`),
+        ...exposed(advice`${fix}; ${evha('restart')}`, `${compose} mounts it without :ro`),
         fix: {
           commands: [newLauncher(spec), confine(compose, spec, secrets)],
           undo: quoteAll(['mv', `${compose}.before-fix`, compose]),
@@ -52,7 +53,7 @@ export async function containerFindings(
     ]
   return [
     ...lost,
-    ...(writes.length === 0 ? [] : [exposed('evha restart RUNBOOK', `docker inspect ${member}: .Mounts`)]),
+    ...(writes.length === 0 ? [] : [exposed(evha('restart'), `docker inspect ${member}: .Mounts`)]),
     ...(isCurrent ? [] : [oldLauncher(spec)]),
   ]
 }

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { runOk, stuck } from '../../step-kit/run-command.ts'
 import type { Host } from '../../step-kit/step.ts'
 import { emptiedIn, takeSnapshot } from '../listing/snapshot.ts'
@@ -29,7 +30,7 @@ export async function snapshotPass(
   }
   throw stuck(
     `${from.spec.name}: its database removed tables during each of ${takesMax} copies`,
-    'wait until it has merged its tables, then `evha resume`',
+    advice`wait until it has merged its tables, ${thenResume}`,
   )
 }
 

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import type { Command } from '../../base/command.ts'
 import type { NotStarted } from '../../remote/relay.ts'
 import type { Outcome } from '../../remote/remote.ts'
@@ -220,6 +221,6 @@ function refuseUnwritten(peer: Host, options: CopyOptions, outcome: Outcome | No
   const locked = outcome.kind === 'finished' && outcome.exitCode === storeIsLocked
   throw stuck(
     `${peer.spec.name}: ${locked ? `another process holds the lock of ${lock}` : `writing ${what} ended with ${ended(outcome)}`}`,
-    `${mend(ended(outcome), peer)}, then \`evha resume\``,
+    advice`${mend(ended(outcome), peer)}, ${thenResume}`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -36,8 +37,8 @@ echo "$run $rest"
   )
 }
 
-const adoptHint = (run: string, wayBack: string) =>
-  `\`evha adopt RUNBOOK ${run}\` brings that run to this workstation and continues it. A workstation that has the run can cancel it: \`${wayBack} ${run}\``
+const adoptHint = (run: string, isCommitted = false) =>
+  advice`${cited('adopt', { run })} brings that run to this workstation and continues it. A workstation that has the run can cancel it: ${isCommitted ? cited('rollback', { run }) : cited('abort', { run })}`
 
 /** Claims the source for this run; throws EvhaError 'locked' when another one has it. */
 export async function claimSource(context: CommonContext, source: Host): Promise<void> {
@@ -48,7 +49,7 @@ export async function claimSource(context: CommonContext, source: Host): Promise
     message: `${source.spec.name} is claimed by the run ${stdout.trim()}`,
     changedAnything: 'no',
     retryable: true,
-    hint: adoptHint(stdout.split(' ')[0] ?? '', 'evha abort'),
+    hint: adoptHint(stdout.split(' ')[0] ?? ''),
   })
 }
 
@@ -76,13 +77,8 @@ export async function claimLeft(context: NodesContext): Promise<string | null> {
 export const readClaim = (spec: Pick<NodeSpec, 'paths'>) =>
   reads('read who works on the source', script('if [ -e "$1" ]; then cat "$1"; fi', claimPath(spec)))
 
-/** Throws EvhaError 'locked' when another run has claimed the source; `claimed` is what `readClaim` printed, `wayBack` leads back from that run. */
-export function refuseClaimed(
-  { spec }: Host,
-  run: string,
-  claimed: string,
-  wayBack: 'evha abort' | 'evha rollback' = 'evha abort',
-): void {
+/** Throws EvhaError 'locked' when another run has claimed the source; `claimed` is what `readClaim` printed, `isCommitted` says that only a rollback leads back from that run. */
+export function refuseClaimed({ spec }: Host, run: string, claimed: string, isCommitted = false): void {
   const [holder, who, since] = claimed.trim().split(' ')
   if (holder !== undefined && holder !== '' && holder !== run)
     throw new EvhaError({
@@ -90,7 +86,7 @@ export function refuseClaimed(
       message: `${spec.name} is claimed by the run ${holder} of ${who ?? 'somebody'} since ${since ?? 'some time'}`,
       changedAnything: 'no',
       retryable: true,
-      hint: adoptHint(holder, wayBack),
+      hint: adoptHint(holder, isCommitted),
     })
 }
 

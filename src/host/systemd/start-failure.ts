@@ -1,4 +1,5 @@
 import { withoutAddressKeys } from '../../base/address-keys.ts'
+import type { Advice } from '../../base/advice.ts'
 import { reads, sh } from '../../base/command.ts'
 import { runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host } from '../../step-kit/step.ts'
@@ -8,7 +9,7 @@ import { parts } from '../inspect.ts'
 export interface StartFailure {
   readonly why: string
   /** What to do about it, when that is known. */
-  readonly cure?: string
+  readonly cure?: Advice
 }
 
 /** The setting behind each exit status of a process that systemd could not set up (systemd.exec(5)). */

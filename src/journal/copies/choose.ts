@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError } from '../../base/errors.ts'
 import type { JournalContent } from '../read-journal.ts'
 import type { JournalRecord } from '../record.ts'
@@ -75,6 +76,6 @@ function goneTwoWays(one: Copy, other: Copy): EvhaError {
     message: `the journal on ${where(one)} and the one on ${where(other)} differ after line ${fork}, and neither version is on a majority of the hosts`,
     changedAnything: 'unknown',
     retryable: false,
-    hint: 'do not start or stop a node; compare the two files line by line, and inspect the hosts with `evha check`',
+    hint: advice`do not start or stop a node; compare the two files line by line, and inspect the hosts with ${cited('check', { runbook: null })}`,
   })
 }

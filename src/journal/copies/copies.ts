@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Remote } from '../../remote/remote.ts'
 import { type FirstLines, firstLinesOf } from '../first-lines.ts'
@@ -191,7 +192,7 @@ export class JournalCopies {
   }
 }
 
-const whatToDo = 'bring the named hosts back, or make room on their disks, then `evha resume`'
+const whatToDo = advice`bring the named hosts back, or make room on their disks, ${thenResume}`
 
 /** The error of one copy; the operator sees it only without a majority. */
 const notBrought = (message: string) =>

@@ -1,3 +1,4 @@
+import { advice, cited, textOf, thenResume } from '../../base/advice.ts'
 import { alreadyTaken } from '../../base/already-taken.ts'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import { evhaRelease, newerRelease } from '../../base/release.ts'
@@ -166,7 +167,7 @@ const notInstalled = (kind: 'unreachable' | 'failed', message: string): Failure 
   message,
   changedAnything: 'no',
   retryable: true,
-  hint: 'fix what the host reports, then `evha resume`',
+  hint: textOf(advice`fix what the host reports, ${thenResume}`),
 })
 
 /** Compares the times of the signs of life, not the silence, which is 0 s at every look for a regular holder. */
@@ -194,7 +195,7 @@ function refuseTakenChain(
       message: `${host} is claimed by the run ${lease.claim}`,
       changedAnything: 'no',
       retryable: true,
-      hint: `continue that run with \`evha adopt RUNBOOK ${lease.claim}\`, which also brings it to this workstation, or end it with \`evha abort ${lease.claim}\``,
+      hint: advice`continue that run with ${cited('adopt', { run: lease.claim })}, which also brings it to this workstation, or end it with ${cited('abort', { run: lease.claim })}`,
     })
   }
 }
@@ -204,7 +205,7 @@ const releasedByHand = (host: string): Failure => ({
   message: `the run was taken from this process by hand (\`evha lock release\`), according to ${host}`,
   changedAnything: 'no',
   retryable: false,
-  hint: '`evha lock` shows who holds it now',
+  hint: textOf(advice`${cited('lock')} shows who holds it now`),
 })
 
 function heldBy({ holder }: LeaseStatus): EvhaError {
@@ -213,7 +214,7 @@ function heldBy({ holder }: LeaseStatus): EvhaError {
     message: `${holder.by} holds the run ${holder.run} since ${holder.since}, epoch ${holder.epoch}, and is still active`,
     changedAnything: 'no',
     retryable: true,
-    hint: 'wait for it, or stop it there with `evha pause`; `evha lock release RUNBOOK` takes the lock from a process that you cannot stop',
+    hint: advice`wait for it, or stop it there with ${cited('pause')}; ${cited('lock release')} takes the lock from a process that you cannot stop`,
   })
 }
 

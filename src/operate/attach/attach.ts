@@ -1,3 +1,4 @@
+import { advice, evha } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { type HostView, type SeenFromHost, seenFromHost } from '../../evnode/compose/seen-from-host.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
@@ -192,7 +193,7 @@ function placeFor(at: NamedHost, text: string, data: string): string {
   if (value('held') !== '')
     throw blocked(
       `${at.name}: the data of ${data} already belongs to a unit`,
-      `evha attach ${at.name} --undo gives it back to Docker`,
+      advice`${evha('attach', { host: at.name, undo: true })} gives it back to Docker`,
     )
   refuseMissing(at, text)
   const place = value('place')
@@ -302,11 +303,14 @@ export async function detach(
 async function refuseInUse(at: NamedHost, { unit, container }: AttachedContainer): Promise<void> {
   const [run = ''] = (await heard(at, readClaim({ paths: await pathsOn(at, unit, false) }))).split(' ')
   if (run.trim() !== '')
-    throw blocked(`${at.name}: the run ${run} needs ${unit}`, `end that run first: evha abort ${run}`)
+    throw blocked(
+      `${at.name}: the run ${run} needs ${unit}`,
+      advice`end that run first: ${evha('abort', { run })}`,
+    )
   const pid = (await heard(at, pidOf(container))).trim()
   if (pid !== '0') return
   throw blocked(
     `${at.name}: ${unit} does not run the container ${container}: this host is a member of a cluster, its node is stopped, or that container cannot start`,
-    `systemctl status ${unit} shows which; a member goes back with evha rollback; a container comes back by restoring its project's folder, then: systemctl restart ${unit}`,
+    advice`systemctl status ${unit} shows which; a member goes back with ${evha('rollback')}; a container comes back by restoring its project's folder, then: systemctl restart ${unit}`,
   )
 }

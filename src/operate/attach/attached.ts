@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { advice, cited } from '../../base/advice.ts'
 import { reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
@@ -42,7 +43,7 @@ export async function readAttached(
   throw blocked(
     `${at.name}: no container is attached there as ${directory.slice(directory.lastIndexOf('/') + 1)}, so there is nothing to undo`,
     others.length === 0
-      ? `\`evha attach ${quote(typed)}\` attaches one`
+      ? advice`${cited('attach', { host: quote(typed) })} attaches one`
       : `add the name of the one that is attached: ${others.map((name) => `--name ${name}`).join(' or ')}`,
   )
 }

@@ -2,6 +2,7 @@
 // keeps running.
 
 import { posix } from 'node:path'
+import { type Advice, advice, evha } from '../../base/advice.ts'
 import { changes, reads, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
@@ -89,7 +90,7 @@ export async function attachmentOf(at: NamedHost, process: HostProcess, name: st
   })
   const printed = await heard(at, reads(`read how process ${pid} runs`, inspect, { sensitive: true }))
   const [value, all] = [labelledLines(printed), everyLabelled(printed)]
-  const refuse = (why: string, cure: string) =>
+  const refuse = (why: string, cure: Advice) =>
     blocked(
       `${at.name}: no unit of systemd starts a node; process ${pid} of ${user} runs ${process.program} without one, and ${why}`,
       cure,
@@ -118,7 +119,7 @@ export async function attachmentOf(at: NamedHost, process: HostProcess, name: st
   if (supervisor !== '')
     throw refuse(
       `${supervisor}${oldStarter === '' ? '' : ` in ${oldStarter}`} may start it again`,
-      'let a unit run it instead: write a runbook with evha init --example, and evha check RUNBOOK --unit-file ev-node.service writes the unit and prints the steps, which cost one restart',
+      advice`let a unit run it instead: write a runbook with ${evha('init', { example: true })}, and ${evha('check', { 'unit-file': 'ev-node.service' })} writes the unit and prints the steps, which cost one restart`,
     )
 
   const variables = ownVariables(

@@ -1,5 +1,6 @@
 // A node's home that lies in no volume is deleted with its container. evha moves such a home into the project's folder.
 import { posix } from 'node:path'
+import { joined } from '../../base/advice.ts'
 import { changes, reads, sh } from '../../base/command.ts'
 import { blocked, EvhaError, rethrowUnless } from '../../base/errors.ts'
 import { quote, quoteAll } from '../../base/quote.ts'
@@ -50,7 +51,7 @@ const startMsMax = 120_000
  */
 export async function saveHome(
   at: NamedHost,
-  { container, home, hint, message }: InNoVolume,
+  { container, home, advice: hint, message }: InNoVolume,
   consent: (shown: HomeSaving) => Promise<void>,
   foresee: (saved: Container) => Promise<void>,
 ): Promise<void> {
@@ -60,7 +61,10 @@ export async function saveHome(
   await foresee({ ...container, mounts }).catch((thrown: unknown) => {
     rethrowUnless(thrown, 'blocked')
     const first = thrown instanceof WrongMounts ? [notYetUp, intoVolume(container, home)] : [notYetUp]
-    throw blocked(`${message}. evha has not saved it: ${thrown.message}`, [...first, thrown.hint].join('; '))
+    throw blocked(
+      `${message}. evha has not saved it: ${thrown.message}`,
+      joined([...first, thrown.advice], '; '),
+    )
   })
   const inspect = sh('inspect-service.sh', {
     container: name,

@@ -1,3 +1,4 @@
+import { type Advice, commandsIn } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { reads } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
@@ -28,13 +29,15 @@ import { checkHosts } from '../../steps/migrate/check.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { routeInWords } from '../../traffic/keep-route.ts'
 import { trafficFindings } from '../../traffic/route-findings.ts'
-import { clusterReport, roundTripInWords } from './cluster-report.ts'
+import { clusterReport, type RawReport, roundTripInWords, shownReport } from './cluster-report.ts'
 import { keepLastCheck, readLastCheck } from './last-check.ts'
 import { singleAgainstDa } from './single-against-da.ts'
 
 /** A finished preflight, with the hosts still connected. */
 export interface Preflight {
   readonly report: CheckReport
+  /** Those of the report, with their cures as values. */
+  readonly findings: readonly Finding[]
   /** null unless every host was reached and the chain could be read. */
   readonly seen: { readonly context: StepContext; readonly facts: MigrationFacts['check'] } | null
   /** The hosts that were reached. */
@@ -83,11 +86,8 @@ export async function preflight(context: StepContext, stateDir?: string): Promis
     preflightOn({ whole: context, limited }, reached, logins, last),
   )
   if (stateDir !== undefined && next !== undefined) keepLastCheck(stateDir, chain, next)
-  const pasteable = (one: Finding) => ({
-    ...one,
-    cure: cureOfOwnRun(one, chain, stateDir) ?? withRunbook(one.cure, path, stateDir),
-  })
-  const { findings, cause } = seen.report
+  const pasteable = (one: Finding) =>
+    withRunbook(cureOfOwnRun(one, chain, stateDir) ?? one.cure, path, stateDir)
   const { route } = context.runbook.traffic
   const report = {
     ...seen.report,
@@ -95,16 +95,15 @@ export async function preflight(context: StepContext, stateDir?: string): Promis
       ...seen.report.facts,
       ...(route === null ? [] : [['users send to', routeInWords(context, route)] as const]),
     ],
-    findings: findings.map(pasteable),
-    ...(cause === undefined ? {} : { cause: pasteable(cause) }),
   }
-  return { ...seen, report }
+  return { ...seen, report: shownReport(report, pasteable), findings: report.findings }
 }
 
 /** The hosts do not know whether the run that has claimed them is on this workstation. null unless it is. */
-function cureOfOwnRun({ id, what }: Finding, chain: string, stateDir: string | undefined): string | null {
+function cureOfOwnRun({ id, cure }: Finding, chain: string, stateDir: string | undefined): Advice | null {
   if (id !== 'other-run' || stateDir === undefined) return null
-  const own = unfinishedBeside(stateDir, { chain, run: '' }).find(({ files }) => what.includes(files.run))
+  const named = commandsIn(cure).map(({ given }) => given['run'])
+  const own = unfinishedBeside(stateDir, { chain, run: '' }).find(({ files }) => named.includes(files.run))
   return own === undefined ? null : waysOn(own, stateDir)
 }
 
@@ -136,7 +135,7 @@ async function preflightOn(
   loggedIn: ReadonlySet<Host>,
   logins: Promise<readonly Finding[]>,
   last: { readonly before: LastCheck | undefined } | undefined,
-): Promise<Preflight & { readonly next?: LastCheck }> {
+): Promise<Pick<Preflight, 'seen' | 'reached'> & { readonly report: RawReport; readonly next?: LastCheck }> {
   const { runbook } = whole
   const reached = whole.nodes.filter((host) => loggedIn.has(host))
   const others = whole.others.filter((host) => loggedIn.has(host))
@@ -310,7 +309,7 @@ async function whyNoLogin({ spec, remote }: Host): Promise<Finding | null> {
     return blocks('login-failed', spec.name, {
       what: thrown.message,
       why: 'evha must log in to every host',
-      cure: thrown.hint,
+      cure: thrown.advice,
       evidence: login,
     })
   }

@@ -1,3 +1,4 @@
+import { textOf } from '../../base/advice.ts'
 import { duration, time } from '../../base/time-words.ts'
 import { daysInWords, fundsLastMaxMs } from '../../chain/da/outlook.ts'
 import { daPlaceOf } from '../../chain/da/places.ts'
@@ -9,14 +10,28 @@ import type { Snapshot } from '../../check/snapshot.ts'
 import type { Verdict } from '../../check/verdict.ts'
 import { versionInWords } from '../../evnode/version.ts'
 import type { CheckReport } from '../../run/api.ts'
+import { type Finding, shown } from '../../step-kit/finding.ts'
 
 export const roundTripInWords = (ms: number | null): string => (ms === null ? 'not measured' : `${ms} ms`)
 
 const sharedNamespace =
   'another chain writes to it, which can falsify or stop the included heights of followers and full nodes'
 
+/** A report whose cures are not text yet. */
+export interface RawReport extends Omit<CheckReport, 'findings' | 'cause'> {
+  readonly findings: readonly Finding[]
+  readonly cause?: Finding
+}
+
+export function shownReport(raw: RawReport, cureOf = ({ cure }: Finding) => textOf(cure)): CheckReport {
+  const show = (one: Finding) => shown(one, cureOf(one))
+  // `cause` keeps its place among the keys of the JSON.
+  const report: Omit<RawReport, 'cause'> = raw
+  return { ...report, findings: raw.findings.map(show), ...(raw.cause && { cause: show(raw.cause) }) }
+}
+
 /** What `check` prints for a cluster. */
-export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Verdict): CheckReport {
+export function clusterReport(runbook: Cluster, snapshot: Snapshot, verdict: Verdict): RawReport {
   const { chain } = runbook
   const { state, spare, roster, findings, cause } = verdict
   const progress = ifKnown(snapshot.daHeights)?.progress ?? []

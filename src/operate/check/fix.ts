@@ -1,3 +1,4 @@
+import { evha } from '../../base/advice.ts'
 import { changes } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
 import { outdated } from '../../base/release.ts'
@@ -17,7 +18,7 @@ import type { Finding, Fix } from '../../step-kit/finding.ts'
 import { orNull } from '../../step-kit/run-command.ts'
 import type { Host, StepContext } from '../../step-kit/step.ts'
 import { noteProxies } from '../../traffic/installed-route.ts'
-import { afterCheck, checkRunbook } from './check.ts'
+import { afterCheck } from './check.ts'
 import { type Change, runbookChanges } from './fix-runbook.ts'
 import { cureOf, untilCured } from './look-again.ts'
 
@@ -81,45 +82,46 @@ async function fixRound(
   mayDowngrade: boolean,
 ): Promise<Round> {
   const runbook = loadRunbook(runbookPath)
-  const applied = await afterCheck(
+  const first = await afterCheck(
     runbook,
     ask,
-    async ({ report, reached, seen }, whole) => {
+    async ({ report, findings, reached, seen }, whole) => {
       const context = { ...whole, nodes: whole.nodes.filter((host) => reached.includes(host)) }
       const all = [
-        ...fixableNow(report.findings).flatMap((finding) => changeFor(finding, reached)),
-        ...report.findings.flatMap((finding) => trialFor(finding, context)),
+        ...fixableNow(findings).flatMap((finding) => changeFor(finding, reached)),
+        ...findings.flatMap((finding) => trialFor(finding, context)),
         ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
       ]
       const planned = all.map(({ apply: _, ...listed }) => listed)
       const newer = await newerOn(context)
       if (newer !== null && !mayDowngrade)
-        throw outdated(newer, withRunbook('evha check RUNBOOK --fix', runbookPath, stateDir))
+        throw outdated(newer, withRunbook(evha('check', { fix: true }), runbookPath, stateDir))
       const applies = planned.length > 0 && (await consent(planned))
       if (applies || (newer !== null && planned.length === 0)) await noteRelease(context)
-      if (!applies) return { report, planned, done: null }
+      if (!applies) return { report, planned, done: null, before: findings }
       const done: DoneFix[] = []
       for (const { apply, ...listed } of all) done.push({ ...listed, failed: (await apply())?.why ?? null })
-      const isCurrent = !report.findings.some(isDisagreement)
+      const isCurrent = !findings.some(isDisagreement)
       if (isCurrent && done.every(({ failed }) => failed === null))
         await orNull(context, () => noteProxies(context))
-      return { report, planned, done }
+      return { report, planned, done, before: findings }
     },
     stateDir,
   )
-  const first = { ...applied, before: applied.report.findings }
   if (first.done === null) return first
-  const check = () => checkRunbook(runbookPath, stateDir, ask)
+  const check = () =>
+    afterCheck(loadRunbook(runbookPath), ask, (checked) => Promise.resolve(checked), stateDir)
   // A change that has failed has its own error, and no wait helps.
-  if (first.done.some(({ failed }) => failed !== null)) return { ...first, report: await check() }
+  if (first.done.some(({ failed }) => failed !== null)) return { ...first, report: (await check()).report }
   const hosts = first.done.map(({ host }) => host)
   let { report } = first
   const look = async () => {
-    report = await check()
-    const unknown = report.findings.filter(
+    const now = await check()
+    report = now.report
+    const unknown = now.findings.filter(
       (one) => hosts.includes(one.host) && (isHealing(one) || unmeasured.includes(one.id)),
     )
-    return { standing: standingAfterFix(fixableNow(first.report.findings), report.findings), unknown }
+    return { standing: standingAfterFix(fixableNow(first.before), now.findings), unknown }
   }
   const seen = await untilCured(look, (ms) => new Promise((wake) => realWorld.clock.after(ms, wake)), tell)
   const changed = `the fixes on ${[...new Set(hosts)].join(', ')} are applied`

@@ -1,6 +1,7 @@
 // A command that `check` prints as a cure takes the verdict again, and is no success while its finding stands.
+import { type Advice, advice, evha, isWait, ownWorkIn } from '../../base/advice.ts'
 import { failureOf } from '../../base/errors.ts'
-import { type Concerns, concernsOf, isHealing, type Typed } from '../../check/cures.ts'
+import { type Change, type Concerns, concernsOf, isHealing, type Typed } from '../../check/cures.ts'
 import { uncompared } from '../../check/inspect/cluster.ts'
 import { judge } from '../../check/verdict.ts'
 import type { Cure, DoneRun, DriveOptions } from '../../run/api.ts'
@@ -35,7 +36,7 @@ export async function untilCured(
   for (let isFirst = true; ; isFirst = false) {
     const seen = await look()
     // A chain that is down may only be electing its leader.
-    const passing = seen.unknown.filter(({ id, cure }) => id === 'chain-down' || cure.startsWith('wait'))
+    const passing = seen.unknown.filter(({ id, cure }) => id === 'chain-down' || isWait(cure))
     const [awaited] = [...seen.standing, ...passing]
     const limitMs = seen.standing.some(isHealing) ? healingMs : momentMs
     if (awaited === undefined || clock.now() - startedMs >= limitMs) return seen
@@ -61,8 +62,7 @@ export async function lookAgain(run: DoneRun, options: DriveOptions): Promise<Cu
         const snapshot = await afterLogins(context, (hosts, logins) =>
           snapshotOf(context, hosts, logins, last),
         )
-        const findings = judge(snapshot).findings.filter(({ what }) => !what.endsWith(uncompared.unknown))
-        seen = concernsOf(typed, findings)
+        seen = concernsOf(typed, judge(snapshot).findings)
         return seen
       }
       return untilCured(look, (ms) => context.sleep(ms), tell)
@@ -81,27 +81,26 @@ export async function lookAgain(run: DoneRun, options: DriveOptions): Promise<Cu
 }
 
 function typedIn({ procedure, asked, runbook }: DoneRun): Typed | null {
-  const on = (node?: string) => ({
-    nodes: node === undefined ? runbook.nodes.map(({ name }) => name) : [node],
-    isPartial: node !== undefined,
+  const on = (node?: string, without: readonly string[] = []) => ({
+    nodes:
+      node === undefined ? runbook.nodes.flatMap(({ name }) => (without.includes(name) ? [] : name)) : [node],
+    isPartial: node !== undefined || without.length > 0,
   })
-  if (procedure === 'replace') return { verb: 'replace', ...on(), options: [] }
-  if (procedure === 'repair') return { verb: 'repair', ...on((asked as AskedRepair).node), options: [] }
+  if (procedure === 'replace') return { verb: 'replace', ...on(), changes: [] }
+  if (procedure === 'repair') return { verb: 'repair', ...on((asked as AskedRepair).node), changes: [] }
   if (procedure !== 'restart' && procedure !== 'halt') return null
-  const { node, reboot, binary, image, client, config = {}, ...others } = askedOf({ asked })
-  const options = [
-    ...(reboot ? ['--reboot'] : []),
-    // A cure writes `--binary` also for members in containers.
-    ...((binary ?? image) === undefined ? [] : ['--binary FILE']),
-    ...((client?.binary ?? client?.image) === undefined ? [] : ['--client-binary FILE']),
-    ...(client?.spec === undefined ? [] : ['--client-spec FILE']),
-    ...(client?.flags ?? []).map((flag) => `--client-flag ${flag}`),
-    ...Object.entries(config).flatMap(([key, value]) =>
-      key.startsWith('raft.') ? `--config ${key}=${value}` : [],
-    ),
-  ]
+  const { node, without = [], reboot, binary, image, client, config = {}, ...others } = askedOf({ asked })
+  const changes: Change[] = Object.entries(config).flatMap(([key, value]) =>
+    key.startsWith('raft.') ? [['config', `${key}=${value}`] as const] : [],
+  )
+  if (reboot) changes.push(['reboot', true])
+  // A cure writes `--binary` also for members in containers.
+  if ((binary ?? image) !== undefined) changes.push(['binary', 'FILE'])
+  if ((client?.binary ?? client?.image) !== undefined) changes.push(['client-binary', 'FILE'])
+  if (client?.spec !== undefined) changes.push(['client-spec', 'FILE'])
+  for (const flag of client?.flags ?? []) changes.push(['client-flag', flag])
   const isChore = Object.keys({ ...config, ...others }).length > 0
-  return options.length === 0 && isChore ? null : { verb: 'restart', ...on(node), options }
+  return changes.length === 0 && isChore ? null : { verb: 'restart', ...on(node, without), changes }
 }
 
 const named = ({ id, host, what }: Finding) => ({ id, host, what })
@@ -123,7 +122,7 @@ export function cureOf({ standing, unknown }: Concerns, { runbook, changed }: Do
     state: 'stands',
     findings: standing.map(named),
     says: `${changed}, but the finding ${first.id} remains${others}. ${lineOf(first)}; seen: ${first.evidence}`,
-    next: insteadOf(first, runbook),
+    next: withRunbook(insteadOf(first, runbook), runbook.path, stateDir),
   }
 }
 
@@ -136,16 +135,16 @@ const unknownCure = (
   state: 'unknown',
   findings,
   says: `evha does not know whether this command has fixed its findings: ${why}`,
-  next: withRunbook('evha check RUNBOOK', path, stateDir),
+  next: withRunbook(evha('check'), path, stateDir),
 })
 
 /** The cure has failed, so the operator gets the logs, and the part of the cure that evha cannot do. */
-function insteadOf({ host, cure }: Finding, { nodes, source }: LoadedRunbook): string {
+function insteadOf({ host, cure }: Finding, { nodes, source }: LoadedRunbook): Advice {
   const node = host === everyNode ? source : nodes.find(({ name }) => name === host)
   const log = node === undefined ? 'journalctl -p warning -n 100' : `journalctl -u ${node.unit} -n 100`
   const read = `read the log on ${node?.name ?? host}: ${log}`
-  const own = /^(?!evha )(.+)[;,] then: evha /.exec(cure)?.[1]
-  return own === undefined
+  const own = ownWorkIn(cure)
+  return own === null
     ? `repeating the command will not help; ${read}`
-    : `make sure that you did this: ${own}. Otherwise ${read}`
+    : advice`make sure that you did this: ${own}. Otherwise ${read}`
 }

@@ -1,3 +1,4 @@
+import { textOf } from '../../base/advice.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { executionFlagProblems } from '../../evnode/execution.ts'
 import { homeFiles } from '../../evnode/home.ts'
@@ -117,8 +118,8 @@ export function assumptions(
         ]),
     ...(found.config.p2pPort === undefined ? [`P2P is on its default port ${defaultP2pPort}`] : []),
     ...draft.nodes.map(
-      ({ name, address, note }) =>
-        `${name} is reached by the others under ${address} (${note.split('address: ')[1] ?? ''})`,
+      ({ name, address, addressFrom = '' }) =>
+        `${name} is reached by the others under ${address} (${addressFrom})`,
     ),
     ...(rttMaxMs === null
       ? ['the hosts are near each other, because evha could not measure a round trip']
@@ -136,7 +137,9 @@ export function blockersIn({ found, peers, source }: InitFindings): string[] {
   )
   const withData = peers.filter(({ dataThere }) => dataThere)
   return [
-    ...executionFlagProblems(found.command).map(({ problem, cure }) => `${source.name}: ${problem}; ${cure}`),
+    ...executionFlagProblems(found.command).map(
+      ({ problem, cure }) => `${source.name}: ${problem}; ${textOf(cure)}`,
+    ),
     ...(found.head === null
       ? [`${source.name}: its RPC does not answer, so the chain was not seen running`]
       : []),

@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path'
 import { reads, script } from '../../base/command.ts'
-import { blocked, EvhaError, failureOf, usage } from '../../base/errors.ts'
+import { advisedFailureOf, blocked, EvhaError, usage } from '../../base/errors.ts'
 import { splitHostPort } from '../../base/host-port.ts'
 import { defaultP2pPort, defaultRaftDir } from '../../evnode/config/config.ts'
 import { hostPort } from '../../runbook/address.ts'
@@ -42,7 +42,7 @@ export async function inspectMembers(
     ...peers.map(byLogin).map(async (at) => {
       const found = await inspectSource(at, undefined, likeSource).catch((thrown: unknown) => {
         // `init` attaches the container of the source only.
-        throw thrown instanceof InContainer ? new EvhaError(failureOf(thrown)) : thrown
+        throw thrown instanceof InContainer ? new EvhaError(advisedFailureOf(thrown)) : thrown
       })
       return memberOf(at, found, first)
     }),

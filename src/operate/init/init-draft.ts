@@ -113,11 +113,13 @@ function draftNode(
 ): DraftNode {
   const on = (path: string) => pathOn(path, found.host, host)
   const others = host.addresses.filter((one) => one !== address.ip)
+  const addressFrom = `${address.from}${others.length === 0 ? '' : `; it also has ${others.slice(0, 6).join(', ')}`}`
   return {
     name: at.name,
     ssh: at.written,
     address: address.ip,
-    note: `${host.hostname}; address: ${address.from}${others.length === 0 ? '' : `; it also has ${others.slice(0, 6).join(', ')}`}`,
+    addressFrom,
+    note: `${host.hostname}; address: ${addressFrom}`,
     ...(rpcHost === null ? {} : { rpc: hostPort(rpcHost, found.config.rpc.port) }),
     ...(on(found.command.binary) === found.command.binary ? {} : { binary: on(found.command.binary) }),
     ...(on(found.home) === found.home ? {} : { home: on(found.home) }),

@@ -1,3 +1,4 @@
+import { advice, evha } from '../../base/advice.ts'
 import { blocked, EvhaError, failureOf, rethrowUnless } from '../../base/errors.ts'
 import { isInContainer } from '../../check/preflight/starters/starter-findings.ts'
 import type { HostProcess } from '../../check/preflight/starters/starters.ts'
@@ -148,7 +149,7 @@ async function plainCommand(at: NamedHost, { name, mainPid }: LoadedUnit, unit: 
     if (home.startsWith('/') && /^(\/|$)/.test(passphraseFileIn(command))) return { command, home }
     throw blocked(
       `${at.name}: ExecStart of ${name} has no absolute ${home.startsWith('/') ? 'passphrase file' : '--home'}, so evha cannot find the chain's files`,
-      'while the node runs, evha init --yes takes the paths from its process; or write them into ExecStart',
+      advice`while the node runs, ${evha('init', { yes: true })} takes the paths from its process; or write them into ExecStart`,
     )
   } catch (thrown) {
     rethrowUnless(thrown, 'blocked')
@@ -239,11 +240,11 @@ export function withoutUnit(
       message: `${none}; process ${one.pid} runs one in a container`,
       changedAnything: 'no',
       retryable: true,
-      hint: 'evha attach SSH puts a container of Docker Compose under a unit, while the chain runs: docs/docker-compose.md',
+      hint: advice`${evha('attach', { host: 'SSH' })} puts a container of Docker Compose under a unit, while the chain runs: docs/docker-compose.md`,
     })
   const failure = blocked(
     `${none}; process ${one.pid} of ${one.user} runs ${one.program} without one`,
-    'evha init --yes gives it a unit, while the chain runs',
+    advice`${evha('init', { yes: true })} gives it a unit, while the chain runs`,
   )
   return new StartedOtherwise(failure, one, typed)
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { usage } from '../../base/errors.ts'
 import { largestOf, roundTrips } from '../../check/preflight/round-trips.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -159,7 +160,7 @@ function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: I
     if (other !== undefined)
       throw usage(
         `${at.name} is the same host as ${other}: ${host.hostname}, boot id ${host.bootId}`,
-        'name another host; if nodes must share a host, fill in the runbook that `evha init --example` writes',
+        advice`name another host; if nodes must share a host, fill in the runbook that ${cited('init', { example: true })} writes`,
       )
     seen.set(key, at.name)
   }

@@ -1,4 +1,5 @@
-import { EvhaError, failureOf } from '../../base/errors.ts'
+import { advice, cited, insteadOfResume } from '../../base/advice.ts'
+import { advisedFailureOf, EvhaError } from '../../base/errors.ts'
 import type { RunContext } from '../../machine/context.ts'
 import { advance, begin, type Snapshot, viewOf } from '../../machine/decider.ts'
 import type { Described } from '../../run/json/fields.ts'
@@ -85,11 +86,11 @@ async function applied(step: AnyStep, context: StepContext): Promise<object | un
   try {
     return await (step.changesOnly ?? step.apply)(context)
   } catch (thrown) {
-    const { message, hint } = failureOf(thrown)
+    const { message, hint } = advisedFailureOf(thrown)
     // There is no run to resume.
     throw notPlanned(
       `${message} (${step.name}, in a dry run)`,
-      hint.replaceAll('`evha resume`', 'type the command again'),
+      insteadOfResume(hint, 'type the command again'),
     )
   }
 }
@@ -103,6 +104,9 @@ function passed(snapshot: Snapshot, step: string, output: object): Snapshot {
   return advance(after, { type: 'APPROVE', gate, chain: context.chain, digest, by: 'in a dry run' })
 }
 
-export function notPlanned(message: string, hint = 'see `evha check`; nothing was changed'): EvhaError {
+export function notPlanned(
+  message: string,
+  hint = advice`see ${cited('check', { runbook: null })}; nothing was changed`,
+): EvhaError {
   return new EvhaError({ kind: 'failed', message, changedAnything: 'no', retryable: true, hint })
 }

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import * as z from 'zod'
+import { type Advice, advice, evha } from '../../base/advice.ts'
 import { usage } from '../../base/errors.ts'
 import { fileStart } from '../../runbook/file-text.ts'
 import type { Plan } from './plan.ts'
@@ -52,7 +53,7 @@ export function planFileText(plan: Plan): string {
 
 /** Reads a saved plan. Throws EvhaError 'usage' when it is incomplete, edited, or of another format. */
 export function readPlan(path: string): SavedPlan {
-  const again = `make it again: evha plan RUNBOOK --out ${path}`
+  const again = advice`make it again: ${evha('plan', { out: path })}`
   const found = envelope.safeParse(parsed(path, again))
   if (!found.success) throw usage(`${path} is not a plan that this version of evha can read`, again)
   if (digestOf(found.data.plan) !== found.data.digest)
@@ -62,7 +63,7 @@ export function readPlan(path: string): SavedPlan {
   return plan.data
 }
 
-function parsed(path: string, hint: string): unknown {
+function parsed(path: string, hint: Advice): unknown {
   try {
     return JSON.parse(readFileSync(path, 'utf8'))
   } catch (cause) {

@@ -1,3 +1,4 @@
+import { advice, cited, evha } from '../../base/advice.ts'
 import { blocked, type EvhaError, usage } from '../../base/errors.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import type { CheckReport, DriveOptions, RunEnd } from '../../run/api.ts'
@@ -68,12 +69,12 @@ async function chainMoved({ world }: SavedPlan, context: StepContext): Promise<s
   return found === hash ? [] : [`block ${height} of the chain is not the block for which the plan was made`]
 }
 
-const again = '`evha check RUNBOOK` says why; then type the command again'
+const again = advice`${cited('check')} says why; then type the command again`
 
 function uncompared({ findings, isCluster, chain }: CheckReport): EvhaError {
   const [first] = findings.filter(({ level }) => level === 'blocks')
   if (isCluster)
-    return blocked(`${chain} is a cluster already`, 'there is nothing to migrate: evha check RUNBOOK')
+    return blocked(`${chain} is a cluster already`, advice`there is nothing to migrate: ${evha('check')}`)
   const why = first === undefined ? '' : `: ${first.host}: ${first.what}`
   return blocked(`evha cannot compare the hosts with the plan${why}`, first?.cure ?? again)
 }
@@ -81,6 +82,6 @@ function uncompared({ findings, isCluster, chain }: CheckReport): EvhaError {
 function voided(moved: readonly string[], plan: SavedPlan): EvhaError {
   return usage(
     `the plan is out of date: ${moved.join('; ')}`,
-    `read a new one: evha plan ${plan.runbook.path} --out FILE`,
+    advice`read a new one: ${evha('plan', { runbook: plan.runbook.path, out: 'FILE' })}`,
   )
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { withoutAddressKeys } from '../../base/address-keys.ts'
+import { advice, evha, onHost } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { type Command, changes, script } from '../../base/command.ts'
 import { blocked, usage } from '../../base/errors.ts'
@@ -181,7 +182,7 @@ async function seeBlocks(context: StepContext, wanted: number, { blockTimeMs }: 
   if (height !== null) return
   throw blocked(
     `${source.spec.name}: the throwaway chain did not make ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s; its log ends: ${withoutAddressKeys(await runOk(context, source, lastLogOf(source.spec.unit, 5)))}`,
-    `on ${source.spec.name}: journalctl -u ${source.spec.unit}; then evha rehearse ${runbook.path} --clean`,
+    advice`${onHost(source.spec.name, `journalctl -u ${source.spec.unit}`)}; then ${evha('rehearse', { runbook: runbook.path, clean: true })}`,
   )
 }
 
@@ -232,7 +233,7 @@ async function refuseOccupied(context: StepContext): Promise<void> {
   const [name, paths] = first
   throw blocked(
     `${name}: ${paths.split('\n').join(' and ')} ${paths.includes('\n') ? 'exist' : 'exists'} already; a rehearsal overwrites nothing`,
-    `evha rehearse ${context.runbook.path} --clean removes the files of an earlier rehearsal; move other files away yourself`,
+    advice`${evha('rehearse', { runbook: context.runbook.path, clean: true })} removes the files of an earlier rehearsal; move other files away yourself`,
   )
 }
 
@@ -241,7 +242,7 @@ function refuseNotStaging(runbook: LoadedRunbook): void {
   if (runbook.staging) return
   throw usage(
     `${runbook.path} does not say staging: true, so a rehearsal does not touch its hosts`,
-    `name a spare host: evha rehearse ${quote(runbook.path)} --on USER@HOST`,
+    advice`name a spare host: ${evha('rehearse', { runbook: quote(runbook.path), on: 'USER@HOST' })}`,
   )
 }
 

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { advice, evha } from '../../base/advice.ts'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
 import { evhaRelease } from '../../base/release.ts'
@@ -289,8 +290,8 @@ function endOfStep(records: readonly JournalRecord[], step: string): number | nu
 function mustEnd(end: RunEnd, outcome: RunEnd['outcome'], sentence: string): void {
   if (end.outcome === outcome) return
   const why = end.failure === null ? `it ended as ${end.outcome}` : end.failure.message
-  const advice = end.failure === null ? '' : `. In a migration the next step would be: ${end.failure.hint}`
-  throw failed(`${sentence}: ${why} (run ${end.run})${advice}`)
+  const nextStep = end.failure === null ? '' : `. In a migration the next step would be: ${end.failure.hint}`
+  throw failed(`${sentence}: ${why} (run ${end.run})${nextStep}`)
 }
 
 function recordOf(
@@ -351,5 +352,5 @@ const failed = (message: string) =>
     message,
     changedAnything: 'yes',
     retryable: true,
-    hint: 'evha report RUN shows more about the run named above',
+    hint: advice`${evha('report', { run: 'RUN' })} shows more about the run named above`,
   })

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { advice, cited } from '../../base/advice.ts'
 import { failureOf } from '../../base/errors.ts'
 import { submitWithinMs } from '../../chain/da/progress.ts'
 import { comparedMax } from '../../check/inspect/chains.ts'
@@ -12,7 +13,7 @@ import { judge, lastCheckAfter, type Verdict } from '../../check/verdict.ts'
 import { ageMs, everyMs, type Reading, type Readings } from '../../check/watch/readings.ts'
 import { type ClusterView, isOut, judgeReadings, viewOf } from '../../check/watch/view.ts'
 import { withRunbook } from '../../run/with-runbook.ts'
-import { everyNode, type Finding, warns } from '../../step-kit/finding.ts'
+import { everyNode, type Finding, shown, warns } from '../../step-kit/finding.ts'
 import { orNull } from '../../step-kit/run-command.ts'
 import { proxiesOf, tellProxy } from '../../traffic/proxies.ts'
 import { askProxy } from '../../traffic/proxy-socket.ts'
@@ -203,10 +204,7 @@ export class Inspector {
     const isLimit = ({ id, host }: Finding) =>
       id === 'not-checked' && (limited.includes(host) || (host === everyNode && limited.length > 0))
     const findings = [...verdict.findings.filter((one) => !isLimit(one)), ...limited.map(withoutSudo)].map(
-      (one) => ({
-        ...one,
-        cure: withRunbook(one.cure, context.runbook.path, this.#stateDir),
-      }),
+      (one) => shown(one, withRunbook(one.cure, context.runbook.path, this.#stateDir)),
     )
     const isBlocked = findings.some(({ level }) => level === 'blocks')
     const state = limited.length > 0 && !isBlocked ? 'unknown' : verdict.state
@@ -218,6 +216,6 @@ const withoutSudo = (host: string): Finding =>
   warns('no-sudo', host, {
     what: 'the login has no sudo, so evha sees only its unit and its RPC',
     why: 'its vote, its disks, its settings and its access to DA are unknown',
-    cure: 'give the login sudo, or type `evha check RUNBOOK` from time to time with one that has it',
+    cure: advice`give the login sudo, or type ${cited('check')} from time to time with one that has it`,
     evidence: 'sudo refused a command',
   })

@@ -1,3 +1,4 @@
+import { type Advice, advice, evha } from '../../base/advice.ts'
 import { changes, sh } from '../../base/command.ts'
 import { failureOf } from '../../base/errors.ts'
 import { outdatedInWords } from '../../base/release.ts'
@@ -97,7 +98,7 @@ export class Repairs {
       (await this.#otherRun()) ??
       (await this.#claim(host))?.why
     if (why !== undefined) {
-      this.#say(`${node} is not repaired: ${why}. Type: evha check RUNBOOK`, { node })
+      this.#say(advice`${node} is not repaired: ${why}. Type: ${evha('check')}`, { node })
       return false
     }
     const without = view.members.flatMap(({ name, is }) => (name === node || is === 'in' ? [] : name))
@@ -144,11 +145,11 @@ export class Repairs {
     )
     counts[failure === null ? 'repaired' : 'failed'] += 1
     const verb = failure !== null && this.#context.signal.aborted ? 'resume' : 'report'
-    const next = about.run === undefined ? 'evha check RUNBOOK' : commandOn(verb, about.run, stateDir)
+    const next = about.run === undefined ? evha('check') : commandOn(verb, about.run, stateDir)
     this.#say(
       failure === null
-        ? `${node} is repaired: ${next}`
-        : `the repair of ${node} has failed: ${failure}. Type: ${next}`,
+        ? advice`${node} is repaired: ${next}`
+        : advice`the repair of ${node} has failed: ${failure}. Type: ${next}`,
       about,
     )
   }
@@ -188,10 +189,10 @@ export class Repairs {
   }
 
   /** Says each reason once. */
-  #say(text: string, about: { readonly node?: string; readonly run?: string } = {}): void {
-    if (this.#lastSaid.get(about.node ?? '') === text) return
-    this.#lastSaid.set(about.node ?? '', text)
-    const says = withRunbook(text, this.#context.runbook.path, this.#options.stateDir)
+  #say(said: Advice, about: { readonly node?: string; readonly run?: string } = {}): void {
+    const says = withRunbook(said, this.#context.runbook.path, this.#options.stateDir)
+    if (this.#lastSaid.get(about.node ?? '') === says) return
+    this.#lastSaid.set(about.node ?? '', says)
     this.#options.emit({ event: 'repair', says, ...about })
   }
 }

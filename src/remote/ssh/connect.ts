@@ -1,4 +1,4 @@
-import { EvhaError, failureOf } from '../../base/errors.ts'
+import { advisedFailureOf, EvhaError } from '../../base/errors.ts'
 import type { Secret } from '../../base/secret.ts'
 import { dial } from './dial.ts'
 import { ChannelRefused, type Link } from './link.ts'
@@ -88,7 +88,7 @@ async function dialThrough(target: SshTarget, limits: HostLimits): Promise<Link>
     const sock = await openTunnel(target.through, hop, target, limits).catch((error: unknown) => {
       // When a jump host fails, the target counts as unreachable.
       throw error instanceof EvhaError
-        ? new EvhaError({ ...failureOf(error), kind: 'unreachable' }, { cause: error })
+        ? new EvhaError({ ...advisedFailureOf(error), kind: 'unreachable' }, { cause: error })
         : error
     })
     const link = await dial(target, limits, sock)

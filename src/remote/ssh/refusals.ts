@@ -1,4 +1,5 @@
 import { isAbsolute } from 'node:path'
+import type { Advice } from '../../base/advice.ts'
 import type { Failure } from '../../base/errors.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { quote, quoteAll } from '../../base/quote.ts'
@@ -33,7 +34,7 @@ export function unreachable(target: SshTarget, why: string, cause?: unknown): Ev
 }
 
 /** The host refuses every login, or the login may do too little. */
-export function refused(target: SshTarget, why: string, hint: string, cause?: unknown): EvhaError {
+export function refused(target: SshTarget, why: string, hint: Advice, cause?: unknown): EvhaError {
   return new EvhaError(
     {
       kind: 'refused',
@@ -106,7 +107,7 @@ function hostKeyWords(
   target: SshTarget,
   verdict: HostKeyVerdict,
   fingerprint: string,
-): { message: string; hint: string } {
+): { message: string; hint: Advice } {
   const who = `${target.name} (${target.host}:${target.port})`
   const file = target.knownHostsFiles[0] ?? '~/.ssh/known_hosts'
   const shown = `it shows ${fingerprint}`
@@ -144,7 +145,7 @@ interface UnknownKey {
 export class UnknownHostKeys extends EvhaError {
   readonly keys: readonly UnknownKey[]
 
-  constructor(failure: Failure, keys: readonly UnknownKey[]) {
+  constructor(failure: Failure<Advice>, keys: readonly UnknownKey[]) {
     super(failure)
     this.keys = keys
   }

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import { EvhaError } from '../../base/errors.ts'
+import { EvhaError, NoAnswer } from '../../base/errors.ts'
 import { capture, drain } from '../capture.ts'
 import { ChannelRefused, type Link } from './link.ts'
 import { refused } from './refusals.ts'
@@ -40,7 +40,7 @@ export async function openTunnel(
     )
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => reject(failed('no answer in time')), limits.connectTimeoutMs)
+    timer = setTimeout(() => reject(new NoAnswer()), limits.connectTimeoutMs)
   })
   try {
     const channel = await Promise.race([opening, late])
@@ -107,7 +107,8 @@ export function tunnels(target: SshTarget, limits: SshLimits): (link: Link, to: 
       return Object.assign(channel, { destroy: (error?: Error) => discard(destroy(error)) })
     }
     const why = /\/dev\/tcp\/\S+: (.*)/.exec(said.text())?.[1]
-    if (why !== undefined || session.exit() === undefined) throw new Error(why ?? 'no answer in time')
+    if (why !== undefined) throw new Error(why)
+    if (session.exit() === undefined) throw new NoAnswer()
     throw noTunnel(target, said.text().trim().split('\n').at(-1) ?? '')
   }
 

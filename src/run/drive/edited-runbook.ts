@@ -2,6 +2,7 @@
 
 import { statSync } from 'node:fs'
 import { basename } from 'node:path'
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { blocked, type EvhaError, failureOf } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
@@ -46,7 +47,7 @@ export async function compareRunbook(run: OpenRun, options: DriveOptions): Promi
   if (path === undefined || view.final) return { run }
   const compared = await compareWith(path, run, view, options).catch((thrown: unknown): Compared => {
     const message = `this run cannot use ${path}: ${failureOf(thrown).message}`
-    return { run, refusal: blocked(message, `correct that, then \`evha resume\`. ${copyIn(run)}`) }
+    return { run, refusal: blocked(message, advice`correct that, ${thenResume}. ${copyIn(run)}`) }
   })
   if (compared.refusal !== undefined) options.observer.progress(compared.refusal.message)
   return compared
@@ -83,7 +84,7 @@ async function compareWith(
     tell(`this run ignores the change of ${inWords(later)}. To apply it: ${newRun(run, own, view)}`)
   const refusal = blocked(
     `${path} has changes that this run cannot apply: ${inWords(outdated)}`,
-    `${newRun(run, own, view)}. Or undo these changes, then \`evha resume\`. ${copyIn(run)}`,
+    advice`${newRun(run, own, view)}. Or undo these changes, ${thenResume}. ${copyIn(run)}`,
   )
   const verdict = outdated.length === 0 ? {} : ({ refusal, isOutdated: true } as const)
   const all = [
@@ -94,7 +95,7 @@ async function compareWith(
   // The chain does not wait while evha tries a new login.
   if (view.tags.has('chain-stopped') || ['window', 'commit', 'abort', 'rollback'].includes(view.phase)) {
     const message = `${path} has changes that wait until this downtime is over: ${inWords(all)}`
-    return { run, refusal: blocked(message, '`evha resume` applies them now'), ...verdict }
+    return { run, refusal: blocked(message, advice`${cited('resume')} applies them now`), ...verdict }
   }
   refuseUnusableHooks(next)
   await proveLogins(run, next, !view.tags.has('untouched'), options)

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import type { Advice } from '../../base/advice.ts'
 import { type Failure, failureOf, isFallbackNeeded } from '../../base/errors.ts'
 import { crashPoint } from '../../journal/crash-point.ts'
 import type { Snapshot, StateView } from '../../machine/decider.ts'
@@ -92,10 +93,8 @@ export class Engine {
     this.#reporter = new ProgressReporter(run, options.observer, this.#clock)
     this.#window = new WindowBudget(run, this.#clock)
     this.#contexts = new StepContexts(driven, options, this.#window, this.#reporter)
-    this.#watch = new Watch(
-      run.procedure.whenSignedTwice.replaceAll('{run}', run.files.run),
-      this.#clock,
-      (view, signal) => this.#context(view, signal),
+    this.#watch = new Watch(run.procedure.whenSignedTwice(run.files.run), this.#clock, (view, signal) =>
+      this.#context(view, signal),
     )
     this.#preemptions = new Preemptions(this.#watch, this.#deadMen, (event) => this.state.refuses(event))
     this.#forecast = new Forecast(this.#clock, (text) => this.#reporter.passing(text))
@@ -322,7 +321,7 @@ export class Engine {
   async #afterFailedTry(
     view: StateView,
     name: string,
-    failure: Failure,
+    failure: Failure<Advice>,
     { isSpent, isPreempted }: { readonly isSpent: boolean; readonly isPreempted: boolean },
   ): Promise<Stop | null> {
     if (isSpent && !this.#preemptions.isAlarmed) return this.#overrun(view, name)
@@ -349,7 +348,7 @@ export class Engine {
     }
   }
 
-  async #failed(view: StateView, name: string, thrown: Failure): Promise<Stop | null> {
+  async #failed(view: StateView, name: string, thrown: Failure<Advice>): Promise<Stop | null> {
     const failure = failureWithRunbook(thrown, this.#run.runbook.path, this.#run.stateDir)
     this.state.failed(name, failure)
     const moved = this.state.view.path !== view.path

@@ -12,9 +12,9 @@ import type { Hooks } from '../hooks/hooks.ts'
 import type { Answer } from '../observer.ts'
 import type { OpenRun } from '../state/open-run.ts'
 import type { Stop } from '../state/stop.ts'
+import { storedWithRunbook } from '../state/stored-advice.ts'
 import { incidentRows, incidentsIn } from '../window/incidents.ts'
 import { budgetCounts, type WindowBudget } from '../window/window-budget.ts'
-import { withRunbook } from '../with-runbook.ts'
 import type { OperatorRequests } from './operator-requests.ts'
 import type { RunState } from './run-state.ts'
 import { mayConfirm } from './unanswered.ts'
@@ -78,7 +78,7 @@ export class Gates {
     const incidents = incidentRows(incidentsIn(this.#run.journal.records))
     const { runbook, stateDir } = this.#run
     const rows = weighed.evidence.map(
-      ([name, text]) => [name, withRunbook(text, resolve(runbook.path), stateDir)] as const,
+      ([name, text]) => [name, storedWithRunbook(text, resolve(runbook.path), stateDir)] as const,
     )
     const gateEvidence = { ...weighed, evidence: [...rows, ...incidents] }
     const answered = await this.#answer(at, gateEvidence)

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { prove } from '../../machine/proof/prove.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
@@ -21,6 +22,6 @@ export function refuseUnproved(
     message: `this version of evha is not safe: ${finding.says}`,
     changedAnything: 'no',
     retryable: false,
-    hint: '`evha prove` shows the unsafe path; install another version of evha',
+    hint: advice`${cited('prove')} shows the unsafe path; install another version of evha`,
   })
 }

@@ -1,9 +1,11 @@
-import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
+import { type Advice, advice, cited } from '../../base/advice.ts'
+import { advisedFailureOf, EvhaError, type Failure } from '../../base/errors.ts'
 import type { AnyStep, StepContext, Verdict } from '../../step-kit/step.ts'
 
 /** How a try ended. */
 export type Ended =
-  { readonly kind: 'done'; readonly output: unknown } | { readonly kind: 'failed'; readonly failure: Failure }
+  | { readonly kind: 'done'; readonly output: unknown }
+  | { readonly kind: 'failed'; readonly failure: Failure<Advice> }
 
 /**
  * Tries one step. After a crash it calls `verify` first, so that a finished step is never repeated. When the end of the
@@ -20,7 +22,7 @@ export async function tryStep(step: AnyStep, context: StepContext, wasUnsettled:
     const measured = await step.apply(context)
     return endOf(step, context, await step.verify(context, measured))
   } catch (thrown) {
-    const failure = failureOf(thrown)
+    const failure = advisedFailureOf(thrown)
     if (failure.changedAnything !== 'unknown' || context.signal.aborted) return { kind: 'failed', failure }
     const settled = await step
       .verify(context)
@@ -36,6 +38,6 @@ function endOf(step: AnyStep, context: StepContext, verdict: Verdict<unknown>): 
     message: `${verdict.why} (${step.name})`,
     changedAnything: 'yes',
     retryable: true,
-    hint: `check the named host; \`evha resume ${context.run}\` continues`,
+    hint: advice`check the named host; ${cited('resume', { run: context.run })} continues`,
   })
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError, rethrowUnless } from '../../base/errors.ts'
 import type { Enough } from '../../journal/answers.ts'
 import { type Copy, chooseCopy, epochOf, sharedLines } from '../../journal/copies/choose.ts'
@@ -140,7 +141,7 @@ async function refuseForgotten(
     message: `no host knows the run ${files.run} any more: it was ended from another workstation or by \`evha recover\`, or evha's directory was removed there by hand`,
     changedAnything: 'no',
     retryable: false,
-    hint: `check with \`evha check\` what runs; then put this run away, \`${commandOn('put-away', files.run, stateDir)}\`, and begin again with \`evha migrate RUNBOOK\``,
+    hint: advice`check with ${cited('check', { runbook: null })} what runs; then put this run away, \`${commandOn('put-away', files.run, stateDir)}\`, and begin again with ${cited('migrate')}`,
   })
 }
 

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError, rethrowUnless, usage } from '../../base/errors.ts'
 import { chooseCopy } from '../../journal/copies/choose.ts'
 import { type Holder, leaseDir, releaseLease } from '../../journal/lease/commands.ts'
@@ -57,7 +58,7 @@ export async function releaseLock(
       message: 'evha could not release the lock on a majority of the hosts',
       changedAnything: 'unknown',
       retryable: true,
-      hint: '`evha lock` shows the answer of each host; bring the hosts back, then type the command again',
+      hint: advice`${cited('lock')} shows the answer of each host; bring the hosts back, then type the command again`,
     })
   })
 }

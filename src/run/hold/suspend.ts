@@ -1,6 +1,7 @@
 // The end of an abort that can neither undo nor complete its run. Every state is safe to leave, as it is for a lost
 // workstation, so evha changes no node and puts the run away. The journal stays open for the clean-up.
 
+import { advice, cited } from '../../base/advice.ts'
 import { reads, script } from '../../base/command.ts'
 import { blocked, type Failure } from '../../base/errors.ts'
 import { whoDrives } from '../../host/who.ts'
@@ -64,7 +65,7 @@ export async function refuseSuperseded(
     markPutAway(files, mark)
     throw blocked(
       `the later run ${run} has taken the chain over, so the run ${files.run} stays ended`,
-      withRunbook('`evha check RUNBOOK` shows what each host needs now', runbook.path),
+      withRunbook(advice`${cited('check')} shows what each host needs now`, runbook.path),
     )
   }
   for (const here of listRuns(stateDir))

@@ -1,4 +1,5 @@
 import { accessSync, constants, statSync } from 'node:fs'
+import { advice, textOf, thenResume } from '../../base/advice.ts'
 import { failureOf as asFailure, type Failure, usage } from '../../base/errors.ts'
 import type { HookName } from '../../base/names.ts'
 import { quoteAll } from '../../base/quote.ts'
@@ -134,7 +135,7 @@ function failureOf(hook: HookName, command: readonly string[], ended: HookEnd): 
     message: hookEndInWords(hook, ended),
     changedAnything: 'no',
     retryable: true,
-    hint: `fix ${quoteAll(command)}, then \`evha resume\` calls it again; the chain keeps running`,
+    hint: textOf(advice`fix ${quoteAll(command)}, ${thenResume} calls it again; the chain keeps running`),
   }
 }
 

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { gates, type StepName } from '../../base/names.ts'
 import { everCommitted } from '../../machine/migrate/rules.ts'
 import { machineVersion, migrateMachine } from '../../machine/migrate/table.ts'
@@ -43,8 +44,8 @@ export const migration = procedure<MigrationFacts, StepName>({
   hasRollback: true,
   isRehearsed: true,
   abortDoes: 'brings {source} back as the single sequencer, and removes all prepared files',
-  whenSignedTwice:
-    'every node is stopped, and none starts by itself; read `evha report {run}`, find out which nodes signed, then `evha abort` before the commit or `evha rollback` after it',
+  whenSignedTwice: (run) =>
+    advice`every node is stopped, and none starts by itself; read ${cited('report', { run })}, find out which nodes signed, then ${cited('abort')} before the commit or ${cited('rollback')} after it`,
   gates,
   steps,
   sees: {

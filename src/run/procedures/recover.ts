@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { quote } from '../../base/quote.ts'
 import { provable } from '../../machine/proof/prove.ts'
 import { recover as searched } from '../../machine/proof/recover.ts'
@@ -80,7 +81,8 @@ export const recover = procedure<RecoverFacts, RecoverStep>({
   rank: 'lastResort',
   isRehearsed: false,
   abortDoes: 'starts the members again as they were',
-  whenSignedTwice: 'read `evha report {run}`, find out which node signed twice, and stop it',
+  whenSignedTwice: (run) =>
+    advice`read ${cited('report', { run })}, find out which node signed twice, and stop it`,
   gates: ['recover', 'unseen'],
   steps: recoverSteps,
   sees: {

@@ -1,3 +1,4 @@
+import { type Advice, advice, cited, evha } from '../../base/advice.ts'
 import { usage } from '../../base/errors.ts'
 import { time } from '../../base/time-words.ts'
 import { isDriven } from '../../journal/lock.ts'
@@ -80,7 +81,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
     isWanting || (isDone && seen !== null && seen.by !== 'single')
       ? [
           {
-            command: withRunbook('evha check RUNBOOK', stored.runbook.path, stateDir),
+            command: withRunbook(evha('check'), stored.runbook.path, stateDir),
             does: 'shows what is wrong with each node, and the command that fixes it',
             irreversible: null,
           },
@@ -156,7 +157,7 @@ export function explainState(path: string): Explanation {
 }
 
 /** Suggestions for an unknown state: those that share a part of the name, or the nearest, or the gates. */
-function otherStates(typed: string, all: readonly StateRow[]): string {
+function otherStates(typed: string, all: readonly StateRow[]): Advice {
   // Several procedures have states of the same name.
   const paths = [...new Set(all.map(({ path }) => path))]
   const lower = typed.toLowerCase()
@@ -169,9 +170,9 @@ function otherStates(typed: string, all: readonly StateRow[]): string {
     )
   const meant =
     sharing.length > 0 ? sharing : paths.filter((path) => [path, ...path.split('.')].includes(near ?? ''))
-  if (meant.length === 1) return `type \`evha explain --state ${meant[0]}\``
+  if (meant.length === 1) return advice`type ${cited('explain', { state: meant[0] })}`
   const some = meant.length > 0 ? meant : all.flatMap(({ path, gate }) => (gate === null ? [] : [path]))
-  return `name a state such as ${[...new Set(some)].join(', ')}; \`evha graph\` shows all`
+  return advice`name a state such as ${[...new Set(some)].join(', ')}; ${cited('graph')} shows all`
 }
 
 function explained(

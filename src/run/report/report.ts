@@ -14,8 +14,8 @@ import { leftOutIn, leftOutWords } from '../state/lost-hosts.ts'
 import { currentRun } from '../state/other-runs.ts'
 import { eventOf, inputOf, readRun, type StoredRun, snapshotOf } from '../state/rebuild.ts'
 import { rehearsedIn } from '../state/rehearsed.ts'
+import { storedWithRunbook } from '../state/stored-advice.ts'
 import { incidentsIn } from '../window/incidents.ts'
-import { withRunbook } from '../with-runbook.ts'
 import { drillFigures, earlierDrill } from './earlier-drill.ts'
 import { notesIn, usersIn } from './users.ts'
 import { lastSeen } from './who-produces.ts'
@@ -48,12 +48,14 @@ export function reportOf(stateDir: string, run?: string): Report {
     endedAt: ended?.at ?? null,
     ...notMeasured,
     ...figures,
-    leftBehind: [...(figures.leftBehind ?? []), ...leftOut].map((one) => withRunbook(one, runbook.path)),
+    leftBehind: [...(figures.leftBehind ?? []), ...leftOut].map((one) =>
+      storedWithRunbook(one, runbook.path),
+    ),
     ...(rounds === undefined
       ? {}
       : { drill: { ...drillFigures(rounds), earlier: earlierDrill(stateDir, stored) } }),
     ...usersIn(records),
-    notes: notesIn(facts, view.outcome?.went === 'back').map((one) => withRunbook(one, runbook.path)),
+    notes: notesIn(facts, view.outcome?.went === 'back').map((one) => storedWithRunbook(one, runbook.path)),
     nodesTotal: runbook.nodes.length,
     forks,
     approvals: records.flatMap(approvalIn),

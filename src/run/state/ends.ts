@@ -1,3 +1,4 @@
+import { advice, cited, textOf } from '../../base/advice.ts'
 import type { Failure } from '../../base/errors.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { StateView } from '../../machine/decider.ts'
@@ -6,6 +7,7 @@ import type { RunEnd, RunOutcome } from '../api.ts'
 import { commandOn } from '../command-on.ts'
 import { ofRun } from './has-changed.ts'
 import type { Stop } from './stop.ts'
+import { needsAbort } from './stored-advice.ts'
 
 /** The outcome of a state, whatever the process did last. */
 export function outcomeOf(view: StateView, failure: Failure | null, driven: boolean): RunOutcome {
@@ -29,8 +31,14 @@ function closedTerminalIn(records: readonly JournalRecord[]): Failure | null {
     (one) => one.type === 'resumed' || (one.type === 'note' && one.text === terminalClosed),
   )
   if (last?.type !== 'note') return null
-  const hint = 'type `evha resume` in a session that survives a closed terminal, such as tmux'
-  return { kind: 'interrupted', message: terminalClosed, changedAnything: 'yes', retryable: true, hint }
+  const hint = advice`type ${cited('resume')} in a session that survives a closed terminal, such as tmux`
+  return {
+    kind: 'interrupted',
+    message: terminalClosed,
+    changedAnything: 'yes',
+    retryable: true,
+    hint: textOf(hint),
+  }
 }
 
 /** Exit codes of the command line, by the state of the run. */
@@ -60,9 +68,11 @@ export function nextCommand(
   run: string,
   stateDir: string,
 ): string {
-  const { failure } = view.context
-  const needsAbort = failure?.retryable === false && failure.hint.startsWith('`evha abort`')
-  return commandOn(isOver(view) ? 'report' : needsAbort ? 'abort' : 'resume', run, stateDir)
+  return commandOn(
+    isOver(view) ? 'report' : needsAbort(view.context.failure) ? 'abort' : 'resume',
+    run,
+    stateDir,
+  )
 }
 
 /** The same after an abort has suspended the run. A step that an abort never takes needs `evha resume`. */

@@ -1,3 +1,4 @@
+import { evha } from '../../base/advice.ts'
 import { reads } from '../../base/command.ts'
 import { type Failure, usage } from '../../base/errors.ts'
 import type { Entry, JournalRecord } from '../../journal/record.ts'
@@ -91,7 +92,7 @@ export async function withWayOut(
 
 function commandFor(way: WayOut, { runbook, files, stateDir }: OpenRun, lost: string): string {
   if (way === 'recover --lost')
-    return `${withRunbook('evha recover RUNBOOK', runbook.path)} ${lost}${stateDirOption(stateDir)}`
+    return `${withRunbook(evha('recover'), runbook.path)} ${lost}${stateDirOption(stateDir)}`
   const command = commandOn(way === 'resume --lost' ? 'resume' : 'abort', files.run, stateDir)
   return way === 'abort' ? command : `${command} ${lost}`
 }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError, usage } from '../../base/errors.ts'
 import { whoDrives } from '../../host/who.ts'
 import type { Journal } from '../../journal/journal.ts'
@@ -122,7 +123,7 @@ function refusePutAway(files: RunFiles, stateDir: string, wanted: string | undef
   }
   throw usage(
     `the newest run, ${files.run}, was put away at ${mark.at} by ${mark.by}`,
-    `begin a new run with \`evha migrate RUNBOOK\`. If its hosts are back, \`${commandOn('resume', files.run, stateDir)}\` continues it`,
+    advice`begin a new run with ${cited('migrate')}. If its hosts are back, \`${commandOn('resume', files.run, stateDir)}\` continues it`,
   )
 }
 
@@ -150,7 +151,7 @@ function notThisRun(message: string): EvhaError {
     message,
     changedAnything: 'no',
     retryable: false,
-    hint: 'restore the right file; the hosts keep copies of journal and runbook, and `evha adopt RUNBOOK RUN --state-dir DIR` reads them into a new directory',
+    hint: advice`restore the right file; the hosts keep copies of journal and runbook, and ${cited('adopt', { run: 'RUN', 'state-dir': 'DIR' })} reads them into a new directory`,
   })
 }
 

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as z from 'zod'
+import { advice, evha } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { makePrivateDirectory } from '../../journal/private-directory.ts'
 import { writeNewFile } from '../../journal/write-file.ts'
@@ -97,7 +98,7 @@ export function listRecords(stateDir: string): RehearsalRecord[] {
 
 /** The newest good record with that digest, or with its first digits, at least twelve. Throws EvhaError 'blocked'. */
 export function findRecord(stateDir: string, wanted: string): RehearsalRecord {
-  const again = 'evha rehearse RUNBOOK --on USER@HOST makes one'
+  const again = advice`${evha('rehearse', { on: 'USER@HOST' })} makes one`
   const fitting = listRecords(stateDir).filter(
     ({ digest }) => wanted.length >= 12 && digest.startsWith(wanted),
   )

@@ -1,3 +1,4 @@
+import { advice, evha } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { recordProved } from '../../host/guard/proved-builds.ts'
 import type { JournalRecord } from '../../journal/record.ts'
@@ -37,7 +38,7 @@ export function rehearsedFor(
   if (digest === undefined)
     throw blocked(
       `the migration of ${runbook.chain} needs a rehearsal`,
-      `evha rehearse ${runbook.path} --on USER@HOST, then give its digest: --rehearsal DIGEST; or migrate without a rehearsal, on your responsibility: --waive-rehearsal NAME`,
+      advice`${evha('rehearse', { runbook: runbook.path, on: 'USER@HOST' })}, then give its digest: --rehearsal DIGEST; or migrate without a rehearsal, on your responsibility: --waive-rehearsal NAME`,
     )
   const record = findRecord(stateDir, digest)
   return {
@@ -101,6 +102,6 @@ function refuseOther(was: Subject, is: Subject, path: string): void {
   if (others.length === 0) return
   throw blocked(
     `the rehearsal was for another migration: ${others.map((key) => words[key]).join(', ')} ${others.length === 1 ? 'differs' : 'differ'}`,
-    `rehearse this one: evha rehearse ${path} --on USER@HOST; or --waive-rehearsal NAME`,
+    advice`rehearse this one: ${evha('rehearse', { runbook: path, on: 'USER@HOST' })}; or --waive-rehearsal NAME`,
   )
 }

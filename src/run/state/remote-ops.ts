@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { killCommand, killDetached, startDetached, statusOfDetached } from '../../remote/detached.ts'
@@ -31,7 +32,7 @@ export function realOps(signal: AbortSignal): RemoteOps {
         message: `${remote.name}: the job in ${dir} could not be ended: ${killed.stderr.trim()}`,
         changedAnything: 'unknown',
         retryable: true,
-        hint: `check the processes on ${remote.name}, then \`evha resume\``,
+        hint: advice`check the processes on ${remote.name}, ${thenResume}`,
       })
     },
     endOfDetached: killCommand,
@@ -59,6 +60,6 @@ function notSeen(remote: Remote, what: string, unknown: Unknown): EvhaError {
     message: `${remote.name}: ${what}: ${unknown.message}`,
     changedAnything: 'unknown',
     retryable: true,
-    hint: '`evha resume` checks the host and continues from there',
+    hint: advice`${cited('resume')} checks the host and continues from there`,
   })
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import { beatAnswers, extendDeadline, fencingToken } from '../../host/dead-man/commands.ts'
 import type { StateView } from '../../machine/decider.ts'
@@ -89,7 +90,7 @@ export class DeadMen {
         message: `${source.name} has gone back to the single sequencer by itself: its dead-man switch got no heartbeat from this workstation for ${window.deadManSeconds} s, or the host rebooted`,
         changedAnything: 'yes',
         retryable: true,
-        hint: `\`evha resume ${this.#run}\` makes the next attempt`,
+        hint: advice`${cited('resume', { run: this.#run })} makes the next attempt`,
       }),
     )
   }

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import type { Advice } from '../../base/advice.ts'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import type { SignedTwice } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
@@ -20,7 +21,7 @@ export const noAlarm: Alarm = { heights: [], seen: [], proofs: [], failure: fail
  * and of DA. A height with two signatures raises an alarm, which is final.
  */
 export class Watch {
-  readonly #hint: string
+  readonly #hint: Advice
   readonly #clock: Clock
   readonly #contextOf: (view: StateView, signal: AbortSignal) => StepContext
   readonly #alarm = new AbortController()
@@ -32,7 +33,7 @@ export class Watch {
   #hasFailed = false
 
   /** `hint`: what the operator has to do after a height was signed twice. */
-  constructor(hint: string, clock: Clock, contextOf: (view: StateView, signal: AbortSignal) => StepContext) {
+  constructor(hint: Advice, clock: Clock, contextOf: (view: StateView, signal: AbortSignal) => StepContext) {
     this.#hint = hint
     this.#clock = clock
     this.#contextOf = contextOf
@@ -121,7 +122,7 @@ export class Watch {
 const isWatchedIn = ({ tags, context }: StateView): boolean =>
   tags.has('watched') && context.facts['check'] !== undefined
 
-function failureFor(seen: readonly string[], hint: string): Failure {
+function failureFor(seen: readonly string[], hint: Advice): Failure {
   return failureOf(
     new EvhaError({
       kind: 'contradiction',

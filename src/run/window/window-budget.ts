@@ -1,3 +1,4 @@
+import { advice, cited, textOf } from '../../base/advice.ts'
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
@@ -77,5 +78,7 @@ const budgetSpent = (seconds: number): Failure => ({
   message: `the downtime budget of ${seconds} s is used up`,
   changedAnything: 'yes',
   retryable: true,
-  hint: '`evha report --commands` shows the slow step. `evha resume --budget SECONDS` tries again with a higher budget, and keeps the copies',
+  hint: textOf(
+    advice`${cited('report', { commands: true })} shows the slow step. ${cited('resume', { budget: 'SECONDS' })} tries again with a higher budget, and keeps the copies`,
+  ),
 })

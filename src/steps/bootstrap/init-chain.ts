@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { daBy, ownRoute } from '../../chain/da/route.ts'
 import { kmsNamed, type NamedKms } from '../../evnode/config/kms.ts'
@@ -72,7 +73,7 @@ async function daHead(context: StepContext<BootstrapFacts>): Promise<number> {
   if (head.kind === 'ok') return Math.max(1, head.value)
   throw stuck(
     `${source.spec.name}: DA does not report its height (${wordsOf(head)})`,
-    '`evha check RUNBOOK` says why; then `evha resume`',
+    advice`${cited('check')} says why; ${thenResume}`,
   )
 }
 

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { inspectRoutes, slowestMs } from '../../chain/da/access.ts'
 import {
   type BareHost,
@@ -118,7 +119,7 @@ function contained(nodes: readonly Host[]): RawFinding[] {
     blocks('bootstrap-in-container', one.spec.name, {
       what: 'evha cannot start a new chain in containers yet',
       why: 'its node would need an image and a Compose file',
-      cure: "take `runs: compose` out of the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with `evha migrate`",
+      cure: advice`take \`runs: compose\` out of the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with ${cited('migrate', { runbook: null })}`,
       evidence: 'the runbook has runs: compose',
     }),
   ]

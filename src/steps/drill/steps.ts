@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
 import { resumingOnFailure } from '../../chain/da/before-stop.ts'
@@ -77,7 +78,7 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
       if (refusal !== null)
         throw blocked(
           `${host.spec.name} would not come back, because ${paths.join(', ')} has changed: ${refusal.why}`,
-          'correct or undo that change; then `evha resume`',
+          advice`correct or undo that change; ${thenResume}`,
         )
     })
     return {}
@@ -220,7 +221,7 @@ const verifyHealthy: Step<'seeWhole', DrillFacts> = {
       beside: daWaitReporter(context),
     })
     const allVotingMs = context.now() - struckAtMs
-    await mustSubmit(context, { members: context.nodes, leader }, head, '`evha check RUNBOOK`')
+    await mustSubmit(context, { members: context.nodes, leader }, head, cited('check'))
     const gapMs = await gapSince(context, nodeAtTurn(context), fact(context, 'chooseNode'), head)
     const round = { node, by, led, gapMs, allVotingMs, ok: true }
     return done({ rounds: [...(context.facts.seeWhole?.rounds ?? []), round], ...(await seenUsers(context)) })

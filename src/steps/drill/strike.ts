@@ -1,3 +1,4 @@
+import type { Advice } from '../../base/advice.ts'
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { killUnit, rebootHost, restartUnit } from '../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -55,7 +56,7 @@ export function whyStaysAway(
   { unit }: Pick<NodeSpec, 'unit'>,
   by: Strike,
   printed: string,
-): readonly [why: string, cure: string] | null {
+): readonly [why: string, cure: Advice] | null {
   const value = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(printed)?.[1] ?? ''
   if (by === 'kill' && value('Restart') === 'no')
     return [`systemd does not restart ${unit} (Restart=no)`, `give ${unit} Restart=always`]

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
 import { hasClients, warmUp } from '../../evm/warm-up/warm-up.ts'
 import { closeDirectCopy } from '../../host/copy/direct-ways.ts'
@@ -61,7 +62,7 @@ async function refuseRunningPeers(context: MigrationContext): Promise<void> {
     if (await isUnitUp(context, peer))
       throw stuck(
         `${peer.spec.name}: ${peer.spec.unit} runs; evha never copies data under a running node`,
-        `see on ${peer.spec.name} what started it: \`systemctl status ${peer.spec.unit}\`; once it is stopped, \`evha resume\``,
+        advice`see on ${peer.spec.name} what started it: \`systemctl status ${peer.spec.unit}\`; once it is stopped, ${cited('resume')}`,
       )
 }
 

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { stopForGood } from '../../cluster/stop.ts'
 import { stopFullNode } from '../../evm/warm-up/end.ts'
@@ -109,7 +110,7 @@ async function follow(context: RecoverContext, host: Host, peers: readonly strin
   // The single sequencer would fail in the same way, after the point of no return.
   throw stuck(
     `${name}: its execution client is ahead of its store and does not go back; the node said: ${refusal.why}`,
-    `restart the execution client of ${name} with ${backFlag}; then \`evha resume\``,
+    advice`restart the execution client of ${name} with ${backFlag}; ${thenResume}`,
   )
 }
 

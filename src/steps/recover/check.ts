@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { pointless, settingsOf } from '../../cluster/found.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
@@ -62,7 +63,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   if (first === undefined)
     throw blocked(
       `no host that answers has the chain's key and a store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
-      'bring back one host of the chain with its disk, or restore one from a backup. If that is the single sequencer, `evha abort` then ends its open migration; otherwise type the command again',
+      advice`bring back one host of the chain with its disk, or restore one from a backup. If that is the single sequencer, ${cited('abort')} then ends its open migration; otherwise type the command again`,
     )
   if (
     seen.roles[first.spec.name] === 'signer' &&
@@ -71,7 +72,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   )
     throw pointless(
       `${first.spec.name} is a single sequencer and has no Raft directory: there is no cluster to recover`,
-      `\`evha check RUNBOOK\` shows what is wrong with it; \`systemctl start ${first.spec.unit}\` there starts it`,
+      advice`${cited('check')} shows what is wrong with it; \`systemctl start ${first.spec.unit}\` there starts it`,
     )
   const [single, second] = having(context, seen, 'single')
   if (single !== undefined && second !== undefined)
@@ -87,7 +88,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   if (isAlone && (await keepsRunning(context, first)))
     throw pointless(
       `${first.spec.name} runs as the single sequencer, and no host that answers can run Raft: there is nothing to recover`,
-      '`evha migrate RUNBOOK` turns it into a cluster',
+      advice`${cited('migrate')} turns it into a cluster`,
     )
   return first
 }
@@ -98,7 +99,7 @@ async function refuseMigrating(context: RecoverContext, single: Host): Promise<v
   if (claim !== '' && context.facts.weighRecover !== undefined)
     throw blocked(
       `${single.spec.name} is back as the single sequencer, and its migration is still open`,
-      '`evha abort` ends this recovery; then `evha resume` continues the migration',
+      advice`${cited('abort')} ends this recovery; ${thenResume} continues the migration`,
     )
   refuseClaimed(single, context.run, claim)
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import {
   type NodeAnswers,
   type Ranked,
@@ -28,7 +29,7 @@ const otherBranch =
 const wayToRaftLog = (hasQuorum: boolean): Omit<Unseen, 'what'> =>
   hasQuorum
     ? {
-        cure: 'only a Raft log has that block, and this way loses none: `evha abort` starts the members, and their guards make them take the blocks from their Raft logs. Then `evha check RUNBOOK --fix`, which installs a missing guard',
+        cure: advice`only a Raft log has that block, and this way loses none: ${cited('abort')} starts the members, and their guards make them take the blocks from their Raft logs. Then ${cited('check', { fix: true })}, which installs a missing guard`,
         isOtherWay: true,
       }
     : { cure: 'only a Raft log has that block here, and a lost member may have served it: bring one back' }

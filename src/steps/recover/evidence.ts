@@ -1,7 +1,9 @@
+import { textOf } from '../../base/advice.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { heightOf } from '../../chain/head.ts'
 import { listTrials, withStarts } from '../../check/preflight/starts/prove.ts'
 import { lastCopyRows } from '../../cluster/keys/remove-copies.ts'
+import { curesOf } from '../../cluster/single/unseen.ts'
 import { compareClients } from '../../evm/compare-clients.ts'
 import { surveyClients } from '../../evm/mesh/survey.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -183,7 +185,7 @@ export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
   verify: (context) => {
     // The ranking is this process's own, because a resume leads back to the first gate.
     const { unseen, target, best, sequencer } = fact(context, 'rankStores')
-    const cures = [...new Set(unseen.flatMap(({ cure, isOtherWay }) => (isOtherWay ? [] : cure)))].join('; ')
+    const cures = textOf(curesOf(unseen.filter(({ isOtherWay }) => !isOtherWay)))
     const branches = context.facts.catchUp?.branches ?? []
     const risk =
       branches.length > 0
@@ -195,7 +197,9 @@ export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
         evidence: [
           ...unseen.map(({ what }) => [branches.includes(what) ? 'fork' : 'not seen', what] as const),
           ['best store', `on ${best}, ends at block ${target}`],
-          ...unseen.flatMap(({ cure, isOtherWay }): Rows => (isOtherWay ? [['to keep it', cure]] : [])),
+          ...unseen.flatMap(
+            ({ cure, isOtherWay }): Rows => (isOtherWay ? [['to keep it', textOf(cure)]] : []),
+          ),
           ...(cures === ''
             ? []
             : [

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { type Command, changes, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { untilFollowersRead } from '../../chain/da/progress.ts'
@@ -45,7 +46,7 @@ export async function mustHold(context: RecoverContext, host: Host): Promise<voi
     message: `${host.spec.name} is no longer fenced by this run, and may have run since`,
     changedAnything: 'no',
     retryable: false,
-    hint: '`evha recover RUNBOOK` begins again',
+    hint: advice`${cited('recover')} begins again`,
   })
 }
 

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { changes, script } from '../../base/command.ts'
 import { hourMs } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
@@ -94,7 +95,7 @@ async function rank(context: RecoverContext, mayEmpty = true): Promise<Ranking> 
   if (ranked.target === 0 && caught !== undefined)
     throw stuck(
       `${ranked.best}: its empty store gets no block from DA or a full node`,
-      'bring back a host whose store is intact, or a DA node that has all blocks; then `evha resume`',
+      advice`bring back a host whose store is intact, or a DA node that has all blocks; ${thenResume}`,
     )
   const highest = Math.max(0, ...published.signed.map(({ height }) => height))
   const source = context.source.spec.name
@@ -147,7 +148,7 @@ function noStore(unread: readonly NodeAnswers[]) {
   const all = unread.map(({ host, why }) => storeUnread(host, why))
   return stuck(
     all.map(({ what }) => what).join('; '),
-    'bring back a host whose store is intact, then `evha resume`',
+    advice`bring back a host whose store is intact, ${thenResume}`,
   )
 }
 

@@ -2,6 +2,7 @@
 // No command shows that, and a sequencer would sign the wrong state root. So a copy of the store goes back, and takes the
 // blocks again as a full node, which checks each root. The store itself serves them and stays as it is.
 
+import { advice, onHost, thenResume } from '../../base/advice.ts'
 import { type Command, changes, script } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { WhyNot } from '../../base/why-not.ts'
@@ -118,7 +119,7 @@ export async function recompute(
     if (refusal === null && reached < head)
       throw stuck(
         `${name}: the copy of its store gets no block above ${reached}, and the store has ${head}; the store is unchanged`,
-        `read the copy's log on ${name}: journalctl -u ${copy.spec.unit}; then \`evha resume\``,
+        advice`read the copy's log ${onHost(name, `journalctl -u ${copy.spec.unit}`)}; ${thenResume}`,
       )
     if (refusal === null || from === 0 || reached >= from + provingBlocks)
       return { height: reached, refused: refusal?.why ?? '' }

@@ -1,3 +1,4 @@
+import { advice, cited, ifSo, joined } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { refuseOversized } from '../../chain/da/oversized.ts'
 import { disagreements } from '../../check/rules/membership.ts'
@@ -56,7 +57,7 @@ export const check: Step<'check', RepairFacts> = {
     if ((await examine(context, found)) === null)
       throw pointless(
         `${name} needs no repair: it is healthy, has every block, and a reboot starts it`,
-        '`evha check RUNBOOK` shows the state of the whole cluster',
+        advice`${cited('check')} shows the state of the whole cluster`,
       )
     return done(found)
   },
@@ -106,7 +107,7 @@ async function refuseRestorable(context: RepairContext, member: Host): Promise<v
   if (lost.length > 0)
     throw blocked(
       `${member.spec.name} has lost a file of which its guard has a copy: ${lossesInWords(lost)}`,
-      '`evha check RUNBOOK --fix` restores it, and then says whether a repair is still needed',
+      advice`${cited('check', { fix: true })} restores it, and then says whether a repair is still needed`,
     )
 }
 
@@ -159,16 +160,19 @@ async function othersMustBeIn(context: RepairContext): Promise<void> {
   if (Math.min(up, others.length) < context.quorum)
     throw blocked(
       `${up} of ${context.nodes.length} nodes run, but a majority is ${context.quorum}: the chain is down, and a repair needs a running chain`,
-      [
-        // A node whose old files have come back would sign alone, so no start is advised unseen.
-        'first start what is only stopped, with the commands that `evha check RUNBOOK` prints',
-        'then bring back the hosts that do not answer, with their disks',
-        'only if the disks of a majority are lost permanently, or no majority can start: `evha recover RUNBOOK`',
-      ].join('; '),
+      joined(
+        [
+          // A node whose old files have come back would sign alone, so no start is advised unseen.
+          advice`first start what is only stopped, with the commands that ${cited('check')} prints`,
+          'then bring back the hosts that do not answer, with their disks',
+          advice`only if the disks of a majority are lost permanently, or no majority can start: ${cited('recover')}`,
+        ],
+        '; ',
+      ),
     )
   const { node } = askedOf(context)
   throw blocked(
     `${names} is out of the cluster as well as ${node}`,
-    `bring ${names} back first; if that takes long: \`evha repair RUNBOOK ${node} --without ${out[0]?.name ?? ''}\``,
+    advice`bring ${names} back first; if that takes long: ${ifSo(cited('repair', { node, without: out[0]?.name ?? '' }))}`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { queuedTransactions } from '../../chain/queue.ts'
 import { tryPresentFiles } from '../../check/preflight/starts/untried.ts'
@@ -177,7 +178,7 @@ async function roomFor(context: RepairContext, cure: Cure): Promise<readonly (re
   if (free < dataBytes)
     throw blocked(
       `${member.spec.name} has no room for the copy: ${mib(free)} MiB are free, it needs ${mib(dataBytes)}`,
-      `make room below ${member.spec.home}, then \`evha resume\``,
+      advice`make room below ${member.spec.home}, ${thenResume}`,
     )
   return [['copy', `${mib(dataBytes)} MiB; ${mib(free)} MiB are free`]]
 }

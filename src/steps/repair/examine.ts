@@ -1,3 +1,4 @@
+import { advice, cited, evha, onHost, thenResume } from '../../base/advice.ts'
 import { blocked, type EvhaError } from '../../base/errors.ts'
 import { raftLinkFindings } from '../../check/preflight/links.ts'
 import { mountFindings } from '../../check/preflight/mounts.ts'
@@ -42,7 +43,7 @@ export async function examine(
   ])
   const { node, isUnattended } = askedOf(context)
   const why = isUnattended ? whyNeedsPerson(damage) : null
-  if (why !== null) throw pointless(`${node} needs your attention: ${why}`, `evha repair RUNBOOK ${node}`)
+  if (why !== null) throw pointless(`${node} needs your attention: ${why}`, evha('repair', { node }))
   const { head, blockTimeMs } = found
   const diagnosis = diagnose(damage, {
     head,
@@ -68,13 +69,14 @@ export async function examine(
 function stillOut(context: RepairContext, said: string): EvhaError {
   const { name, unit } = memberOf(context).spec
   const message = `${name} was repaired and is still not healthy: ${said}`
-  if (askedOf(context).isUnattended) return stuck(message, `\`evha repair RUNBOOK ${name}\` goes further`)
+  if (askedOf(context).isUnattended)
+    return stuck(message, advice`${cited('repair', { node: name })} goes further`)
   const cure =
     explainError(said)?.cure ??
     `its data is new, so compare its binary, unit and evnode.yaml with another member's, and read on ${name}: \`journalctl -u ${unit} -n 50\``
   return stuck(
     message,
-    `${cure}; then \`evha resume\`. To give up this host: \`evha abort\`, write another one into the runbook, then \`evha replace RUNBOOK\``,
+    advice`${cure}; ${thenResume}. To give up this host: ${cited('abort')}, write another one into the runbook, then ${cited('replace')}`,
   )
 }
 
@@ -90,12 +92,12 @@ function refuseUnhealable({ spec }: Host, { says, client }: Diagnosis, found: Re
   if (client === 'start' && execution.unit === undefined)
     throw blocked(
       `${name}: ${says}; the runbook does not say how to start it`,
-      `on ${name}: systemctl restart ${own}; then type the command again. With execution.unit in the runbook evha starts it`,
+      advice`${onHost(name, `systemctl restart ${own}`)}; then type the command again. With execution.unit in the runbook evha starts it`,
     )
   if (client === 'fromStart' && clientPlace(spec, found) === null)
     throw blocked(
       `${name}: ${says}; the runbook does not say how to stop it and where its data is`,
-      `on ${name}: systemctl stop ${unit} ${own}; mv ${dir} ${dir}.old; initialize it as at first, with the chain's genesis file; systemctl start ${own}; then type the command again. With execution.unit and execution.dataDir in the runbook evha does this`,
+      advice`${onHost(name, `systemctl stop ${unit} ${own}`)}; mv ${dir} ${dir}.old; initialize it as at first, with the chain's genesis file; systemctl start ${own}; then type the command again. With execution.unit and execution.dataDir in the runbook evha does this`,
     )
 }
 

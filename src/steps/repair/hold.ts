@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { changes, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { clusterOf } from '../../cluster/found.ts'
@@ -81,7 +82,7 @@ async function awaitBlockOfOthers(context: RepairContext): Promise<void> {
   if (await commitAlone(context, othersOf(context), Math.max(blockTimeMs, lazyIntervalMs))) return
   throw stuck(
     `${memberOf(context).spec.name} is stopped, and the other members have made no block without it; so its Raft directory stays as it is`,
-    'bring the others back with the commands that `evha check RUNBOOK` prints; then `evha resume`',
+    advice`bring the others back with the commands that ${cited('check')} prints; ${thenResume}`,
   )
 }
 
@@ -135,7 +136,7 @@ const heldByOther = ({ spec: { name } }: Host, holder: string) =>
     message: `${name} is ${holder === '' ? 'not held by this run any more' : `held by the repair ${holder}`}`,
     changedAnything: 'no',
     retryable: false,
-    hint: `\`evha abort\` ends this run; \`evha repair RUNBOOK ${name}\` inspects the node again`,
+    hint: advice`${cited('abort')} ends this run; ${cited('repair', { node: name })} inspects the node again`,
   })
 
 /** A member that still votes may go only while the others are healthy, and a leader seals its transactions first. */

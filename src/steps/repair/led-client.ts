@@ -1,3 +1,4 @@
+import { advice, cited, onHost, thenResume } from '../../base/advice.ts'
 import { blocked, rethrowUnless } from '../../base/errors.ts'
 import { inspectPlace, placeFindings } from '../../check/preflight/clients/client-copy-findings.ts'
 import { clusterOf } from '../../cluster/found.ts'
@@ -84,7 +85,7 @@ export async function donorFor(
   if (donor === null && (await isPruned(context, good.source, height, head - 1)))
     throw blocked(
       `${member.spec.name}: block ${height + 1} is pruned, and ${noDonorInWords(search)}`,
-      `\`evha resume\` when such a client runs. Or \`evha abort\`, and ${noDonorCure}`,
+      advice`${cited('resume')} when such a client runs. Or ${cited('abort')}, and ${noDonorCure}`,
     )
   if (donor !== null && place !== null) {
     const one = { peer: member, client: place }
@@ -164,6 +165,6 @@ async function clientAnswers(context: RepairContext, found: RepairFacts['check']
   if (answers === null)
     throw stuck(
       `${name}: its execution client was started and does not answer`,
-      `read its log on ${name}: journalctl -u ${knownOfClient(member.spec, found).unit ?? 'UNIT'}; then \`evha resume\``,
+      advice`read its log ${onHost(name, `journalctl -u ${knownOfClient(member.spec, found).unit ?? 'UNIT'}`)}; ${thenResume}`,
     )
 }

@@ -1,4 +1,5 @@
 // Before a repair replaces files on a guess, it rules out the causes that new files do not cure.
+import { advice, onHost, thenResume } from '../../base/advice.ts'
 import { byRestart, inspectAccess } from '../../chain/da/access.ts'
 import { measureSync } from '../../check/preflight/as-member/pace.ts'
 import { raftLinkFindings } from '../../check/preflight/links.ts'
@@ -54,6 +55,6 @@ export async function refuseOtherCauses(context: RepairContext, error: string): 
   if (cause === null) return
   throw stuck(
     `${name} is still not healthy, and new files would not help: ${cause}${error === '' ? '' : `; it said: ${error}`}`,
-    `${explainError(error)?.cure ?? `on ${name}: journalctl -u ${unit} -n 50; journalctl -k -n 50`}; then \`evha resume\``,
+    advice`${explainError(error)?.cure ?? advice`${onHost(name, `journalctl -u ${unit} -n 50`)}; journalctl -k -n 50`}; ${thenResume}`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { splitMember } from '../../base/host-port.ts'
 import { quorumOf } from '../../base/quorum.ts'
@@ -67,7 +68,7 @@ export function refuseSameName({ comes, leaves }: Change, moved: Readonly<Record
 export async function refuseLeaversUp(
   context: ReplaceContext,
   { stays, leaves }: Change,
-  then = '`evha resume`',
+  then = cited('resume'),
 ): Promise<void> {
   const { source } = context
   const up: { name: string; host: string }[] = []
@@ -83,7 +84,7 @@ export async function refuseLeaversUp(
   const first =
     leader === undefined || context.runbook.traffic.route?.forWallets
       ? ''
-      : `${leader.name} is the leader and holds users' transactions: \`evha restart --node ${leader.name}\` with the old runbook hands the leadership over without losing any. Once it is a follower, `
+      : advice`${leader.name} is the leader and holds users' transactions: ${cited('restart', { runbook: null, node: leader.name })} with the old runbook hands the leadership over without losing any. Once it is a follower, `
   const staying = await probeMembers(context, named(context, stays))
   const leads = staying.find(({ isLeader }) => isLeader)?.host.spec.name ?? leader?.name
   const lead =
@@ -94,6 +95,6 @@ export async function refuseLeaversUp(
         : ''
   throw blocked(
     `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'is being removed but still runs: it' : 'are being removed but still run: they'} may sign a block that the other members never get${lead}`,
-    `if you did not mean that, this runbook is outdated: use the current one. Otherwise, ${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type ${then}`,
+    advice`if you did not mean that, this runbook is outdated: use the current one. Otherwise, ${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type ${then}`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
@@ -54,7 +55,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
         message: `the switch to the new members failed ${times} times; the members run as before`,
         changedAnything: 'yes',
         retryable: false,
-        hint: '`evha abort` ends this run. `evha report` says why each switch failed; fix that, and begin again',
+        hint: advice`${cited('abort')} ends this run. ${cited('report')} says why each switch failed; fix that, and begin again`,
       })
     const cluster = clusterOf(
       { nodes: hostsThat(context, 'stays'), quorum: context.quorum },

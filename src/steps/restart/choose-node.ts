@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { beforeLeaderLeaves, beforeNewBuild, mustSubmit } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
@@ -31,7 +32,7 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
     if (mustMove && over.length >= turnsMax)
       throw stuck(
         `${leader} leads again after ${over.length} restarts`,
-        '`evha abort` ends this restart; `evha check RUNBOOK` says what keeps the others from leading',
+        advice`${cited('abort')} ends this restart; ${cited('check')} says what keeps the others from leading`,
       )
     const left = askedNodes(context, leader).filter(({ spec }) => mustMove || !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]

@@ -1,5 +1,6 @@
 // What a restart does with the execution clients.
 
+import { advice, cited } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { pointless } from '../../cluster/found.ts'
 import { type ChosenImages, imageRow } from '../../cluster/member/version/choose-images.ts'
@@ -69,7 +70,7 @@ export function clientRows(context: Context, head: number): GateEvidence['eviden
   if (!together && early.length > 0)
     throw pointless(
       `the new chain spec applies ${spec.inMs > 0 ? `in ${duration(spec.inMs)}` : 'at once'}, before every member would have it: ${early.join('. ')}`,
-      `\`evha abort\` ends this restart; then give each of these keys a time or an activation height that is more than ${duration(neededMs)} away, or add --together`,
+      advice`${cited('abort')} ends this restart; then give each of these keys a time or an activation height that is more than ${duration(neededMs)} away, or add --together`,
     )
   return [
     ...imageRow('client image', client.image, fact(context, 'layNew').images?.client),

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { renewRecords } from '../../cluster/member/namespaces.ts'
 import { stuck } from '../../step-kit/run-command.ts'
 import type { Host, StepContext } from '../../step-kit/step.ts'
@@ -13,6 +14,6 @@ export async function mustPassFences(
   if (refused !== null)
     throw stuck(
       refused.why,
-      "give it the chain's value, then `evha resume`. To change a namespace, set it on all members, and restart them all",
+      advice`give it the chain's value, ${thenResume}. To change a namespace, set it on all members, and restart them all`,
     )
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { advice, cited } from '../../base/advice.ts'
 import { reads, script } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { pointless } from '../../cluster/found.ts'
@@ -57,7 +58,7 @@ export async function installPassphrase(context: StepContext<RestartFacts>, path
     if (key === null)
       throw pointless(
         `${name}: ${passphrasePath} does not decrypt ${keyPath}, so the node would not start again`,
-        `no node was restarted; \`evha abort\` ends this restart. Write the present passphrase into that file, then type the command again`,
+        advice`no node was restarted; ${cited('abort')} ends this restart. Write the present passphrase into that file, then type the command again`,
       )
     const publicKey = key.subarray(-32).toString('hex')
     const text = sealed.get(publicKey) ?? sealKey(key, passphrase)

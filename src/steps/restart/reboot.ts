@@ -1,3 +1,4 @@
+import { advice, onHost, thenResume } from '../../base/advice.ts'
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
@@ -12,7 +13,7 @@ const bootMaxMs = 900_000
 export async function refuseDisabled(context: CommonContext, host: Host): Promise<void> {
   const { name, unit } = host.spec
   if ((await unitStateOn(context, host)).unitFileState !== 'enabled')
-    throw blocked(`${name}: a reboot does not start ${unit}`, `on ${name}: systemctl enable ${unit}`)
+    throw blocked(`${name}: a reboot does not start ${unit}`, onHost(name, `systemctl enable ${unit}`))
 }
 
 /** Waits for the host's answer; with `isAsked`, for an answer from its next boot. Throws when none comes. */
@@ -30,6 +31,6 @@ export async function hasRebooted(
   if (now !== null) return now !== before
   throw stuck(
     `${name} is not back ${duration(bootMaxMs)} after its reboot; the other members keep running`,
-    `check the console of ${name}, then \`evha resume\``,
+    advice`check the console of ${name}, ${thenResume}`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, onHost, thenResume } from '../../base/advice.ts'
 import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { nodeAtTurn } from '../../cluster/in-turn.ts'
 import { probeMembers } from '../../cluster/members.ts'
@@ -30,7 +31,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     if (away === undefined) return
     throw stuck(
       `${away.host.spec.name} is out of the cluster, so evha does not restart ${host.spec.name}`,
-      `bring ${away.host.spec.name} back, then \`evha resume\``,
+      advice`bring ${away.host.spec.name} back, ${thenResume}`,
     )
   },
   apply: async (context) => {
@@ -94,6 +95,6 @@ async function reboot(context: StepContext<RestartFacts>, host: Host): Promise<v
   if (await hasRebooted(context, host, fact(context, 'chooseNode').bootId ?? '', false)) return
   throw stuck(
     `${name} did not reboot, and its node is still running: ${whyIn(ended.stderr) || 'systemd refuses'}`,
-    `see why on ${name}: systemd-inhibit --list; journalctl -n 20; then \`evha resume\``,
+    advice`see why ${onHost(name, 'systemd-inhibit --list')}; journalctl -n 20; ${thenResume}`,
   )
 }

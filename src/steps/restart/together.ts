@@ -1,5 +1,6 @@
 // A change that all members make at once: they stop at one height, get their files, and start.
 
+import { advice, cited } from '../../base/advice.ts'
 import { changes, reads, script } from '../../base/command.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { refuseChanged } from '../../check/preflight/starts/changes.ts'
@@ -75,7 +76,7 @@ async function isOwner(context: Context): Promise<boolean> {
 
 async function mustOwn(context: Context): Promise<void> {
   if (!(await isOwner(context)))
-    throw stuck('another run has stopped the members since', '`evha check RUNBOOK` shows their state')
+    throw stuck('another run has stopped the members since', advice`${cited('check')} shows their state`)
 }
 
 export const haltAll: Step<'haltAll', RestartFacts> = {
@@ -125,7 +126,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
     if (logged > height && (binary ?? image ?? client) !== undefined)
       throw stuck(
         `the leader made block ${logged} while the members stopped at ${height}`,
-        '`evha check RUNBOOK --fix` installs the guards, which prevent that; then type the command again',
+        advice`${cited('check', { fix: true })} installs the guards, which prevent that; then type the command again`,
       )
     return done({ height: Math.max(height, logged), leader })
   },

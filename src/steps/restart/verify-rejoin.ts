@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { daWaitReporter, whyNotSubmitted } from '../../cluster/da-turns.ts'
 import { Healer } from '../../cluster/heal.ts'
@@ -110,7 +111,7 @@ function healing(context: StepContext<RestartFacts>): (seen: readonly MemberStat
       Promise.reject(
         stuck(
           `${spec.name} exits at every start`,
-          `read why: \`journalctl -u ${spec.unit}\` on ${spec.name}, then \`evha resume\``,
+          advice`read why: \`journalctl -u ${spec.unit}\` on ${spec.name}, ${thenResume}`,
         ),
       ),
   })
@@ -140,7 +141,7 @@ export function refusing(
     const error = await readLastFatalError(context, one.host, begun)
     throw stuck(
       `${name} does not come up with the new files${error === '' ? '' : `: ${error}`}`,
-      `read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; ${explainError(error)?.cure ?? 'fix the cause'}, then begin again`,
+      advice`read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; ${explainError(error)?.cure ?? 'fix the cause'}, then begin again`,
     )
   }
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../base/advice.ts'
 import { reads } from '../../base/command.ts'
 import { blocked, usage } from '../../base/errors.ts'
 import { headOf } from '../../chain/head.ts'
@@ -38,7 +39,8 @@ export const check: Step<'check', UpgradeFacts> = {
     if (losing !== undefined) throw blocked(`${name}: ${losing.problem}; ${losing.why}`, losing.cure)
     const chain = await chainOf(context, source)
     const head = await headOf(context, source)
-    if (head === null) throw blocked(`${name}: its node has no block`, '`evha check RUNBOOK` names the cause')
+    if (head === null)
+      throw blocked(`${name}: its node has no block`, advice`${cited('check')} names the cause`)
     if (!(await succeeds(context, source, reads('find bash', ['test', '-x', '/bin/bash']))))
       throw blocked(`${name} has no /bin/bash, which restores the old version`, 'install bash there')
     const { binary, client } = askedOf(context)
@@ -67,6 +69,6 @@ function refuseOtherOptions(context: StepContext, isContained: boolean): void {
   if (Object.keys(askedOf(context)).every((key) => key === option || key === 'client')) return
   throw usage(
     `${context.source.spec.name} is a single sequencer ${isContained ? 'in' : 'without'} a container, so it takes only --${option} and the options for its execution client`,
-    `leave the other options out, as in \`${upgradeCommand(isContained)}\``,
+    advice`leave the other options out, as in \`${upgradeCommand(isContained)}\``,
   )
 }

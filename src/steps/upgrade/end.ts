@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { blocksBetween, longestGapMs } from '../../chain/blocks.ts'
 import { untilSubmitted } from '../../chain/da/progress.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
@@ -101,7 +102,7 @@ async function gapOf(context: UpgradeContext, { before, after }: SwitchState): P
   if ((await heightOf(context, source)) === null)
     throw stuck(
       `${name}: its node made a block, but does not answer now`,
-      `read why: \`journalctl -u ${unit}\`; then \`evha resume\``,
+      advice`read why: \`journalctl -u ${unit}\`; ${thenResume}`,
     )
   if (known !== null && known !== head.hash)
     throw contradiction(`${name} has another block ${head.height} than before the restart`)

@@ -1,3 +1,4 @@
+import { textOf } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
@@ -134,7 +135,7 @@ async function imageRows(context: UpgradeContext, image: string): Promise<Rows> 
   return [
     ...imageRow('image', image, fact(context, 'installVersion').images?.node),
     ['', "in a container of evha on the host's network; your compose file stays as it is"],
-    ...found.map(({ what, cure }) => ['warning', `${what}; ${cure}`] as const),
+    ...found.map(({ what, cure }) => ['warning', `${what}; ${textOf(cure)}`] as const),
     ...(await neighbourRows(context, source)),
   ]
 }

@@ -1,5 +1,6 @@
 // The unit on the sequencer's host that runs switch-version.sh.
 
+import { advice, thenResume } from '../../base/advice.ts'
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { shellProgram } from '../../base/shell-files.ts'
@@ -180,7 +181,7 @@ export async function readSwitchState(context: UpgradeContext): Promise<SwitchSt
   const { state } = switchPaths(context)
   throw stuck(
     `${name}: ${state} is damaged, so evha does not know which version runs`,
-    `to restore the old version, on ${name}: \`echo returning ${fact(context, 'check').head.height} 0 > ${state}\`; then \`evha resume\``,
+    advice`to restore the old version, on ${name}: \`echo returning ${fact(context, 'check').head.height} 0 > ${state}\`; ${thenResume}`,
   )
 }
 

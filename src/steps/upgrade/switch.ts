@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { prepareMarks, renewMarks } from '../../chain/da/marks.ts'
 import { heightOf } from '../../chain/head.ts'
@@ -126,7 +127,7 @@ export async function settleSwitch(context: UpgradeContext): Promise<Settled> {
   if (settled !== null) return settled
   throw stuck(
     `${name}: neither version has made a block, so the chain is down; the host keeps starting the old version`,
-    `read why on ${name}: \`journalctl -u ${unit} -u evha-upgrade-${unit}\`; then \`evha resume\``,
+    advice`read why on ${name}: \`journalctl -u ${unit} -u evha-upgrade-${unit}\`; ${thenResume}`,
   )
 }
 

@@ -1,4 +1,5 @@
 // No node starts on the copy of the store, and its home has no key: a second signature at one height would be a fork.
+import { advice, cited, thenResume } from '../../base/advice.ts'
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { whyNot, withStoreSettings } from '../../chain/offline-height.ts'
@@ -44,7 +45,7 @@ export const tryVersion: Step<'tryVersion', UpgradeFacts> = {
     await removeTrial(context)
     const stop = await tryStopOf(context, {
       binary: context.source.spec.binary,
-      cure: 'the chain keeps running. Type `evha abort`, and use a newer evha',
+      cure: advice`the chain keeps running. Type ${cited('abort')}, and use a newer evha`,
     })
     if (!hasNewNode(context)) {
       context.tell(nothingToTry)
@@ -124,7 +125,7 @@ async function tryFlags(context: UpgradeContext): Promise<void> {
   if (exitCode !== 0)
     throw blocked(
       `${source.spec.name}: the new version refuses the flags of ${source.spec.unit}: ${whyIn(stderr)}`,
-      '`evha abort` if it is the wrong build. If the node no longer needs that flag, take it out of the unit, type `systemctl daemon-reload` there, then `evha resume`',
+      advice`${cited('abort')} if it is the wrong build. If the node no longer needs that flag, take it out of the unit, type \`systemctl daemon-reload\` there, ${thenResume}`,
     )
 }
 
@@ -143,7 +144,10 @@ async function copyStore(context: UpgradeContext): Promise<void> {
   })
   await runOk(context, source, changes('copy the store', clone, { timeoutMs: copyMaxMs }))
   if (!context.dryRun && (await runOk(context, source, emptiedIn(spec))) !== '')
-    throw stuck(`${spec.name}: its database removed a table during the copy`, '`evha resume` copies again')
+    throw stuck(
+      `${spec.name}: its database removed a table during the copy`,
+      advice`${cited('resume')} copies again`,
+    )
   if (user !== '')
     await runOk(
       context,
@@ -173,7 +177,7 @@ async function refuseFullDisk(context: UpgradeContext): Promise<void> {
   const said = Number.isNaN(free) ? 'df does not say how much is' : `${Math.floor(free / 1e6)} MB are`
   throw blocked(
     `${name}: the copy of the store needs ${Math.ceil(needed / 1e6)} MB in ${home}, and ${said} free`,
-    'make room there, then `evha resume`',
+    advice`make room there, ${thenResume}`,
   )
 }
 

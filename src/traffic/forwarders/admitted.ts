@@ -1,6 +1,7 @@
 // Whom a node's forwarders admit. A proxy may be behind NAT, so the node is asked which address it sees.
 
 import { isIP } from 'node:net'
+import { type Advice, advice, thenTryAgain } from '../../base/advice.ts'
 import { reads, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { hostPort } from '../../base/host-port.ts'
@@ -59,7 +60,7 @@ async function addressOf(
   const isRetired = traffic.route?.retired?.includes(spec.name) === true
   const known = admitted.get(spec.name)
   const forwarder = forwarders.find(({ rule }) => rule !== 'idle')
-  const unknown = (why: string, cure: string) => {
+  const unknown = (why: string, cure: Advice) => {
     // A first rule that lacks a proxy would cut its users off.
     if (known !== undefined || forwarder?.rule !== 'missing') return known
     throw blocked(`${node.spec.name}: its forwarders cannot get their rule, because ${why}`, cure)
@@ -70,7 +71,7 @@ async function addressOf(
       ? known
       : unknown(
           `the proxy ${spec.name} does not say from which address it connects`,
-          `bring ${spec.name} back, or write \`retired: true\` for it in the runbook; then try again`,
+          advice`bring ${spec.name} back, or write \`retired: true\` for it in the runbook; ${thenTryAgain}`,
         )
   if (isRetired && !(await fileExists(context, proxy, proxyPlace(spec, chain).config))) return undefined
   if (forwarder === undefined || context.dryRun) return known ?? own
@@ -81,7 +82,7 @@ async function addressOf(
   if (seen !== undefined || isReached === false) return seen ?? known ?? own
   return unknown(
     `the connections of the proxy ${spec.name} do not arrive from one address`,
-    `give ${spec.name} one fixed address towards ${node.spec.address}; then try again`,
+    advice`give ${spec.name} one fixed address towards ${node.spec.address}; ${thenTryAgain}`,
   )
 }
 

@@ -1,5 +1,6 @@
 // Compares a node's forwarders with the runbook, and with the kernel's rules.
 
+import { advice, evha, onHost } from '../../base/advice.ts'
 import { changes, script } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { isUp, readUnit, showUnit } from '../../host/systemd/systemd.ts'
@@ -42,8 +43,8 @@ export function openFindings(
       why: "without it other hosts can reach the node's loopback ports, and send transactions past the proxy",
       cure:
         runbook.traffic.route === null
-          ? `name its proxy in the runbook under traffic, and repeat this check. If no proxy uses it, on ${spec.name}: systemctl disable --now ${units}`
-          : 'evha check RUNBOOK --fix',
+          ? advice`name its proxy in the runbook under traffic, and repeat this check. If no proxy uses it, ${onHost(spec.name, `systemctl disable --now ${units}`)}`
+          : evha('check', { fix: true }),
       evidence: 'ss -ltn, and the table raw of iptables',
     }),
   ]

@@ -1,3 +1,4 @@
+import { advice } from '../../base/advice.ts'
 import { reads } from '../../base/command.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
@@ -65,7 +66,7 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
 /** A migration does not make a cluster in which transactions strand or receipts are taken back, unless the runbook chooses that. */
 function unlessChosen({ runbook }: NodesContext, finding: Finding): Finding {
   if (finding.id !== 'no-proxy' || runbook.traffic.isDeclined === true) return finding
-  const cure = `${finding.cure}. If your own load balancer does that, or you accept this, write instead: ${withoutProxy}`
+  const cure = advice`${finding.cure}. If your own load balancer does that, or you accept this, write instead: ${withoutProxy}`
   return { ...finding, level: 'blocks', cure }
 }
 

@@ -1,13 +1,13 @@
 import { lossLabel } from '../../check/host-loss.ts'
 import { isDisagreement } from '../../check/rules/membership.ts'
 import { outcomeIds } from '../../check/rules/outcomes.ts'
-import type { CheckReport, Finding } from '../../run/api.ts'
+import type { CheckReport, ShownFinding } from '../../run/api.ts'
 import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 
-const levels = ['blocks', 'warns', 'notes'] as const satisfies readonly Finding['level'][]
+const levels = ['blocks', 'warns', 'notes'] as const satisfies readonly ShownFinding['level'][]
 
 /** What an operator reads first; `-v` shows the others. */
 const mainFacts = [
@@ -65,19 +65,20 @@ function outcomeLines({ findings, isCluster }: CheckReport, width: number, palet
   return rows.length === 0 ? [] : [...twoColumns(rows, width, '  ', palette.bad), '']
 }
 
-const commandIn = ({ cure }: Finding) => /\bevha (restart|repair|replace|check \S+ --fix).*/.exec(cure)?.[0]
+const commandIn = ({ cure }: ShownFinding) =>
+  /\bevha (restart|repair|replace|check \S+ --fix).*/.exec(cure)?.[0]
 
 /** Its fix has a command that changes something. Several findings may share that, and the worst of them shows it. */
-function showsCommand(finding: Finding, all: readonly Finding[]): boolean {
+function showsCommand(finding: ShownFinding, all: readonly ShownFinding[]): boolean {
   const command = commandIn(finding)
   const first = all.toSorted(worstFirst).find((one) => commandIn(one) === command)
   return command !== undefined && first !== undefined && wordsOf(first) === wordsOf(finding)
 }
 
 /** While the chain is down these only follow from its cause. */
-const consequences: readonly Finding['id'][] = ['member-waits', 'not-checked', 'proxy-without-leader']
+const consequences: readonly ShownFinding['id'][] = ['member-waits', 'not-checked', 'proxy-without-leader']
 
-function followsCause({ id, host }: Finding, { cause, state }: CheckReport): boolean {
+function followsCause({ id, host }: ShownFinding, { cause, state }: CheckReport): boolean {
   if (cause === undefined || consequences.includes(cause.id)) return false
   return consequences.includes(id) && (state === 'down' || host === cause.host)
 }
@@ -93,8 +94,8 @@ function causeLines({ cause }: CheckReport, width: number, palette: Palette): st
 }
 
 function findingLines(
-  { level, id, what, evidence, why, cure }: Finding,
-  follow: readonly Finding[],
+  { level, id, what, evidence, why, cure }: ShownFinding,
+  follow: readonly ShownFinding[],
   {
     width,
     palette,
@@ -116,11 +117,11 @@ function findingLines(
   ]
 }
 
-const wordsOf = ({ level, id, what, why, cure }: Finding) => JSON.stringify([level, id, what, why, cure])
+const wordsOf = ({ level, id, what, why, cure }: ShownFinding) => JSON.stringify([level, id, what, why, cure])
 
 /** Each finding once, under all hosts that have it; the worst first, and equal ones in runbook order. */
-function byHosts(findings: readonly Finding[]): [hosts: string, findings: Finding[]][] {
-  const groups = new Map<string, Finding[]>()
+function byHosts(findings: readonly ShownFinding[]): [hosts: string, findings: ShownFinding[]][] {
+  const groups = new Map<string, ShownFinding[]>()
   for (const finding of findings.toSorted(worstFirst)) {
     const same = findings.filter((other) => wordsOf(other) === wordsOf(finding))
     if (same[0] !== finding) continue
@@ -131,12 +132,12 @@ function byHosts(findings: readonly Finding[]): [hosts: string, findings: Findin
   return [...groups]
 }
 
-function worstFirst(left: Finding, right: Finding): number {
+function worstFirst(left: ShownFinding, right: ShownFinding): number {
   return levels.indexOf(left.level) - levels.indexOf(right.level)
 }
 
 function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, palette: Palette): string {
-  const count = (level: Finding['level']) =>
+  const count = (level: ShownFinding['level']) =>
     new Set(findings.filter((finding) => finding.level === level).map(wordsOf)).size
   const warnings = count('warns') === 0 ? '' : `; ${counted(count('warns'), 'warning')}`
   if (state === 'down')

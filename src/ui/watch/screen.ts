@@ -1,3 +1,4 @@
+import { textOf } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { daysInWords } from '../../chain/da/outlook.ts'
 import { absenceInWords } from '../../check/watch/events.ts'
@@ -102,6 +103,6 @@ function firstBlocker(
   return [
     '',
     ...wrap(printable(`${first.host}: ${first.what}`), width).map(palette.bad),
-    `  ${printable(first.cure)}`,
+    `  ${printable(textOf(first.cure))}`,
   ]
 }

@@ -1,12 +1,12 @@
 // Whether `check` has told the truth about a seeded fault, by the witness's samples.
 
 import { absences } from '../../../src/check/verdict.ts'
-import type { Finding } from '../../../src/run/api.ts'
+import type { ShownFinding } from '../../../src/run/api.ts'
 import type { Surprise } from './draw.ts'
 import { harmsIn, type Sample } from './harm.ts'
 import { commandIn } from './printed.ts'
 
-export type Told = Pick<Finding, 'id' | 'level' | 'host' | 'what' | 'cure'>
+export type Told = Pick<ShownFinding, 'id' | 'level' | 'host' | 'what' | 'cure'>
 
 /** One `check` that did not exit 0. */
 export interface Alarm {

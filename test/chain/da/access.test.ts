@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import { inspectRoutes } from '../../../src/chain/da/access.ts'
 import { catchUpMs } from '../../../src/chain/da/forced.ts'
 import type { DaContext } from '../../../src/chain/da/route.ts'
@@ -126,7 +127,7 @@ test('the cure of an old local DA builds its image, because upstream publishes n
     account: refused('method not found'),
     endsSubscriptions: async () => true,
   })
-  expect(found?.cure).toMatch(
+  expect(textOf(found?.cure ?? '')).toMatch(
     /docker build -t local-da:(v\S+) -f tools\/local-da\/Dockerfile \S+ev-node.git#\1/,
   )
 })
@@ -138,7 +139,7 @@ test('only a host without a connection is sent to its firewall, and secrets in t
     'http://user:secret@192.0.2.30:7980/secret',
   ]
   const [found] = await findings(addresses, { head: async () => ({ kind: 'closed', why: 'refused' }) })
-  expect(found?.cure).toBe(
+  expect(textOf(found?.cure ?? '')).toBe(
     'open TCP 7980 to 192.0.2.30 for this host, and check that DA runs; if that DA node is lost, use another one of the same network, and name it in the runbook under `da` of node-3 (address, tokenFile, signingAddresses)',
   )
   expect(JSON.stringify(found)).not.toContain('secret')

@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import { measureSync, paceFindings } from '../../../src/check/preflight/as-member/pace.ts'
 import { surroundingFindings } from '../../../src/check/preflight/as-member/surroundings.ts'
 import { raftMsPerBlock } from '../../../src/evnode/config/block-pace.ts'
@@ -44,7 +45,9 @@ test.each([
   ["Compose's own labels", 'label com.docker.compose.service', []],
   ["Traefik's labels", 'label traefik.enable', [expect.stringMatching(/^warns .*fixed address/)]],
 ])('a container with %s', (_what, printed, found) => {
-  expect(surroundingFindings('node-1', printed).map(({ level, cure }) => `${level} ${cure}`)).toEqual(found)
+  expect(surroundingFindings('node-1', printed).map(({ level, cure }) => `${level} ${textOf(cure)}`)).toEqual(
+    found,
+  )
 })
 
 test('a block waits for the quickest quorum of the slowest leader', () => {

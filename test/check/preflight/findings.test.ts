@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import { hostFindings, peerFindings, sharedNodeKeys } from '../../../src/check/preflight/findings.ts'
 import { sourceFindings } from '../../../src/check/preflight/source-findings.ts'
 import type { Survey } from '../../../src/check/preflight/survey.ts'
@@ -96,7 +97,7 @@ test.each<[string, Partial<Survey>, RegExp]>([
   const [finding, ...rest] = peerFindings(spec, { ...fresh, ...change }, down, healthy, runbook)
   expect(rest).toEqual([])
   expect(finding).toMatchObject({ level: 'blocks', what: expect.stringMatching(says) })
-  expect(finding?.cure).not.toBe('')
+  expect(textOf(finding?.cure ?? '')).not.toBe('')
 })
 
 test('a peer that runs already blocks, and so does one that a reboot would start', () => {
@@ -141,7 +142,7 @@ test("a unit must be the operator's own in systemd: a packaged one, drop-ins for
   const cures = (more: string) =>
     sourceFindings(spec, healthy, shown(more), config)
       .filter(({ level }) => level === 'blocks')
-      .map(({ what, cure }) => `${what} -> ${cure}`)
+      .map(({ what, cure }) => `${what} -> ${textOf(cure)}`)
   const own = '/etc/systemd/system/ev-node.service'
   expect(cures(`FragmentPath=${own}\nDropInPaths=${own}.d/10-limits.conf\n`)).toEqual([])
   expect(cures('FragmentPath=/usr/lib/systemd/system/ev-node.service\n')).toEqual([

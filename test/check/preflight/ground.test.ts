@@ -2,6 +2,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import { resourceFindings, sameHost } from '../../../src/check/preflight/resource-findings.ts'
 import {
   type HostResources,
@@ -119,7 +120,7 @@ test.each<[string, Partial<HostResources>, RegExp]>([
 ])('%s is found, with a cure', (_name, change, what) => {
   const found = resourceFindings(nodeIn('/d'), { ...healthy, ...change }, 'ev-node', false)
   expect(whats(found)).toEqual([expect.stringMatching(what)])
-  expect(found[0]?.cure).not.toBe('')
+  expect(textOf(found[0]?.cure ?? '')).not.toBe('')
 })
 
 test('a passphrase cannot belong to a user that does not exist', () => {

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
-import { EvhaError } from '../../../src/base/errors.ts'
+import { EvhaError, NoAnswer } from '../../../src/base/errors.ts'
 import { linkFindings, raftLinkFindings, seedingFindings } from '../../../src/check/preflight/links.ts'
 import { isLinked, isOpen } from '../../../src/host/links.ts'
 import type { Remote } from '../../../src/remote/remote.ts'
@@ -18,13 +18,16 @@ function contextWith(said: Readonly<Record<string, string | 'open' | 'silence'>>
       const answer = said[`${name}>${host}:${port}`] ?? 'Connection refused'
       if (answer === 'open') return new PassThrough()
       if (answer === 'silence') return new Promise(() => undefined)
-      throw new EvhaError({
-        kind: 'failed',
-        message: `${name} does not get through to ${host}:${port}: ${answer}`,
-        changedAnything: 'no',
-        retryable: true,
-        hint: '',
-      })
+      throw new EvhaError(
+        {
+          kind: 'failed',
+          message: `${name} does not get through to ${host}:${port}: ${answer}`,
+          changedAnything: 'no',
+          retryable: true,
+          hint: '',
+        },
+        { cause: answer === 'no answer in time' ? new NoAnswer() : undefined },
+      )
     }
     return {
       spec: { ...nodeIn('/d'), name, address: `192.0.2.${k}` },

@@ -1,3 +1,4 @@
+import { textOf } from '../../../src/base/advice.ts'
 import { explainError } from '../../../src/evnode/log/errors.ts'
 import { singleFlags } from '../../lab/standin/place.ts'
 import { lastLine } from '../../lab/standin/running-node.ts'
@@ -22,9 +23,9 @@ async function refused(ground: Ground, { make, cure }: Mistake): Promise<Observa
   if (node.isUp) return { runs: true }
   const code = await node.ended()
   const said = node.last
-  const advice = explainError(said)?.cure
+  const advice = textOf(explainError(said)?.cure ?? '')
   if (cure !== undefined) {
-    if (advice?.includes(cure.says) !== true) throw new Error(`evha advises "${advice}", not "${cure.says}"`)
+    if (!advice.includes(cure.says)) throw new Error(`evha advises "${advice}", not "${cure.says}"`)
     const cured = cure.apply(wrong, scene)
     await start(cured).until(cured.flags?.findLast(isRaftSwitch) === raftOn ? 'bootstrapped' : 'produced')
   }

@@ -76,6 +76,11 @@ test('a printed command decides both images, and keeps every other option', asyn
   )
 })
 
+test('a printed command leaves out the same members', async () => {
+  const commands = await commandsIn(chosen([own('a') + pulled('r')], { image: 'n:v2', without: ['node-3'] }))
+  expect(commands?.[0]).toBe('evha restart RUNBOOK --image n:v2@sha256:r --without node-3')
+})
+
 test('a member that does not answer might have another image; a future member may be away', async () => {
   await expect(chosen([pulled('r'), null])).rejects.toThrow('node-2')
   expect((await chosen([pulled('r'), null], { image: 'n:v2' }, 1)).node?.content).toBe('r')

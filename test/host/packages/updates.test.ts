@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import { changes } from '../../../src/base/command.ts'
 import { updateFindings } from '../../../src/check/inspect/updates.ts'
 import { removeGuard } from '../../../src/host/guard/member-guard.ts'
@@ -65,7 +66,7 @@ test("the fix exempts exactly the cluster's units from needrestart, and a member
 
 test('a replaced library gets the command that restarts its process', async () => {
   const { maps, found } = aHost()
-  const cures = async () => (await found()).map(({ cure }) => cure)
+  const cures = async () => (await found()).map(({ cure }) => textOf(cure))
   const libc = '/usr/lib/x86_64-linux-gnu/libc.so.6'
   maps(member, 'r-xp', libc)
   maps(member, 'r--p', '/usr/lib/locale/locale-archive (deleted)')

@@ -1,6 +1,7 @@
 // The warning of a block that fits no blob comes before a chain has members. The simulation has no execution clients,
 // so each day gives one part of evha the facts of an EVM chain.
 import { expect } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import { liveFindings } from '../../../src/check/preflight/live-findings.ts'
 import { readConfig } from '../../../src/evnode/config/config.ts'
 import { effectiveConfig } from '../../../src/evnode/config/effective.ts'
@@ -43,7 +44,7 @@ day('check warns the single sequencer of an EVM chain, with a cure that needs no
     const cured = plain.configText.replace('interval: 500ms', 'interval: 1s')
     for (const files of [{ ...plain, unit }, { ...plain, unit, configText: cured }, plain]) {
       const { findings } = await liveFindings(context, files, effectiveConfig(files), null)
-      cures.push(findings.filter(({ id }) => id === 'block-too-large').map(({ cure }) => cure))
+      cures.push(findings.filter(({ id }) => id === 'block-too-large').map(({ cure }) => textOf(cure)))
     }
     fail()
   })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import type { NodeAnswers } from '../../../src/cluster/single/ranking.ts'
 import type { Host } from '../../../src/step-kit/step.ts'
 import { chosenAmong, type Known } from '../../../src/steps/recover/choice.ts'
@@ -48,8 +49,8 @@ test('a state that was computed again counts as far as it has come', () => {
 })
 
 test('the guard is the way to a block that only Raft logs have', () => {
-  expect(chosen([20, 19], 23).unseen).toMatchObject([
-    { cure: expect.stringMatching(/evha abort.*evha check RUNBOOK --fix/) },
+  expect(chosen([20, 19], 23).unseen.map(({ cure }) => textOf(cure))).toEqual([
+    expect.stringMatching(/evha abort.*evha check RUNBOOK --fix/),
   ])
   // One member of three takes no block from its log.
   expect(chosen([20], 23).unseen).toEqual([

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { textOf } from '../../../src/base/advice.ts'
 import type { Command } from '../../../src/base/command.ts'
 import { readConfig } from '../../../src/evnode/config/config.ts'
 import { runbookChanges } from '../../../src/operate/check/fix-runbook.ts'
@@ -54,7 +55,7 @@ test('without a route the blocker names the address, the talkers and the lines t
   const [warning, note] = await checked(context)
   expect(warning).toMatchObject({ level: 'blocks', what, evidence: expect.stringContaining('10.0.0.8') })
   expect(note?.evidence).toBe('RPC port 7331: 10.0.0.7; application port 9090: 10.0.0.8')
-  const more = /traffic: .*?\] \}/.exec(warning?.cure ?? '')?.[0] ?? ''
+  const more = /traffic: .*?\] \}/.exec(textOf(warning?.cure ?? ''))?.[0] ?? ''
   expect(runbookFromText(runbookText({ more }), 'x').traffic.route?.port).toBe(9090)
   expect(await routeNotes(context)).toEqual([what])
 })
@@ -74,7 +75,7 @@ test('a chain with clients needs the same choice, and either line of the blocker
   expect(found).toMatchObject([
     { id: 'no-proxy', level: 'blocks', what: expect.stringContaining('receipts') },
   ])
-  const lines = found[0]?.cure.match(/traffic: .*?\] \}/g) ?? []
+  const lines = textOf(found[0]?.cure ?? '').match(/traffic: .*?\] \}/g) ?? []
   expect(lines).toHaveLength(2)
   for (const line of lines) expect(await checked(hostsWith({ 9090: [] }, line), true)).toEqual([])
 })

@@ -1,4 +1,5 @@
 // What works for the sequencer where it runs now, and would not for a member.
+import { advice } from '../../../base/advice.ts'
 import { reads, sh } from '../../../base/command.ts'
 import { isLoopback } from '../../../evnode/config/listeners.ts'
 import { executionClientOf } from '../../../evnode/execution.ts'
@@ -43,7 +44,7 @@ export async function memberFindings(context: NodesContext, host: Host, live: Un
       blocks('unit-sandbox', spec.name, {
         what: problem,
         why,
-        cure: `${cure}, in the unit on ${source.spec.name}; then: systemctl daemon-reload`,
+        cure: advice`${cure}, in the unit on ${source.spec.name}; then: systemctl daemon-reload`,
         evidence: `systemctl cat ${source.spec.unit}`,
       }),
   )

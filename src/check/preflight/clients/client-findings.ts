@@ -1,3 +1,4 @@
+import type { Advice } from '../../../base/advice.ts'
 import { sizeInWords } from '../../../base/byte-words.ts'
 import { silence } from '../../../evm/client-state.ts'
 import { clientFlags, replayMsPerBlock } from '../../../evnode/execution.ts'
@@ -244,7 +245,7 @@ export function jwtFindings({
 }: Pick<ExecutionInspection, 'host' | 'client' | 'jwt'>): RawFinding[] {
   const { jwtSecretFile: file, engineUrl } = client
   const url = withoutLogin(engineUrl)
-  const found = (what: string, cure: string, evidence: string) => [
+  const found = (what: string, cure: Advice, evidence: string) => [
     blocks('client-secret', host, {
       what,
       why: 'the node talks to its client over the Engine API, with a token made from this secret',

@@ -1,7 +1,7 @@
 import { copiedClientOf } from '../../../evm/client-copy/place.ts'
 import { clientStartOn, startFindings } from '../../../evm/client-start.ts'
 import { silence } from '../../../evm/client-state.ts'
-import { compareClients, ofPrograms } from '../../../evm/compare-clients.ts'
+import { compareClients } from '../../../evm/compare-clients.ts'
 import { clientOn } from '../../../evm/execution.ts'
 import { meshObstacles } from '../../../evm/mesh/findings.ts'
 import { surveyClients } from '../../../evm/mesh/survey.ts'
@@ -64,7 +64,7 @@ export async function executionFindings(
     ...(rules ?? [])
       .filter(({ id }) => id === 'client-rules-differ')
       .map((one) => ({ ...one, cure: 'give each client the same chain spec, and restart it' })),
-    ...(rules ?? []).filter(({ id, evidence }) => id === 'binary-old' || evidence === ofPrograms),
+    ...(rules ?? []).filter(({ id, about }) => id === 'binary-old' || about?.includes('program')),
     ...executionFlagProblems(command).map(({ problem, why, cure }) =>
       blocks('client-flags', source.spec.name, {
         what: problem,

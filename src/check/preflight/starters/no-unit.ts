@@ -1,3 +1,4 @@
+import { advice, evha, textOf } from '../../../base/advice.ts'
 import { blocked, usage } from '../../../base/errors.ts'
 import { unitOfProcess } from '../../../evnode/unit/of-process.ts'
 import { unitPath } from '../../../host/systemd/unit-files.ts'
@@ -35,16 +36,15 @@ export async function refuseWithoutUnit(context: StepContext, source: Host): Pro
     )
   const { ownUnit, supervisor } = await starterOf(context, source, one)
   const runs = `${noUnit}; process ${one.pid} of ${one.user} runs the node`
-  if (ownUnit !== '') throw blocked(`${runs} in ${ownUnit}`, `${rightOne}; or ${byInit}`)
+  if (ownUnit !== '') throw blocked(`${runs} in ${ownUnit}`, advice`${rightOne}; or ${byInit}`)
   if (supervisor === '') throw blocked(`${runs} without one`, byInit)
   throw blocked(
     `${runs} without one, and ${supervisor} may start it again`,
-    `let evha write a unit from that process, which costs one restart: evha check ${context.runbook.path} --unit-file ${unit}`,
+    advice`let evha write a unit from that process, which costs one restart: ${evha('check', { runbook: context.runbook.path, 'unit-file': unit })}`,
   )
 }
 
-const byInit =
-  'let evha take the process as it runs, with no restart: evha init --source SSH --peer SSH --peer SSH --out FILE'
+const byInit = advice`let evha take the process as it runs, with no restart: ${evha('init', { source: 'SSH', peer: ['SSH', 'SSH'], out: 'FILE' })}`
 
 const starterOf = async (context: StepContext, source: Host, one: HostProcess): Promise<StartedBy> =>
   startedBy(one, await runOk(context, source, listParents(one)))
@@ -62,7 +62,7 @@ export async function unitForProcess(context: StepContext): Promise<UnitForProce
   if (one === undefined || more.length > 0 || isInContainer(one))
     throw usage(
       `evha cannot write a unit: ${name} has no single process that runs the node`,
-      `evha check ${context.runbook.path} shows what runs there`,
+      advice`${evha('check', { runbook: context.runbook.path })} shows what runs there`,
     )
   const starter = await starterOf(context, source, one)
   return {
@@ -72,7 +72,7 @@ export async function unitForProcess(context: StepContext): Promise<UnitForProce
       `on ${name}: systemctl daemon-reload`,
       `on ${name}: ${endForGood(one, starter)}    # the chain is down from here`,
       `on ${name}: systemctl enable --now ${unit}    # once process ${one.pid} is gone`,
-      ...(starter.supervisor === '' ? [`instead of these steps, ${byInit}`] : []),
+      ...(starter.supervisor === '' ? [`instead of these steps, ${textOf(byInit)}`] : []),
     ],
   }
 }

@@ -1,4 +1,5 @@
-import { rethrowIfStopped, rethrowUnless } from '../../../base/errors.ts'
+import { advice, evha } from '../../../base/advice.ts'
+import { rethrowIfStopped, rethrowUnless, withoutHost } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { permitDirs } from '../../../host/fence/permits.ts'
@@ -81,7 +82,7 @@ const notFenced = ({ spec }: Host, source: Host): Finding =>
   blocks('member-not-fenced', spec.name, {
     what: `it runs as a member of the old cluster, and ${source.spec.name} makes the blocks alone since the recovery`,
     why: 'a majority of the old members would sign blocks beside the sequencer',
-    cure: 'evha recover RUNBOOK; it fences the hosts that are back, and the sequencer keeps running',
+    cure: advice`${evha('recover')}; it fences the hosts that are back, and the sequencer keeps running`,
     evidence: `${spec.unit} runs with Raft on, and lists ${source.spec.name} as a member`,
   })
 
@@ -106,9 +107,9 @@ async function otherRun(context: StepContext): Promise<Finding | null> {
     rethrowUnless(thrown, 'locked', 'blocked')
     const { name } = context.source.spec
     return blocks('other-run', name, {
-      what: thrown.message.replace(`${name}: `, ''),
+      what: withoutHost(name, thrown.message),
       why: 'the files on the hosts belong to that run, and the chain may need them',
-      cure: thrown.hint,
+      cure: thrown.advice,
       evidence: `evha's claim and decision files on ${name}`,
     })
   }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { blocked, rethrowUnless } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import { keyOfFlag, mayBeSecret } from '../../../evnode/config/settings.ts'
@@ -149,9 +150,12 @@ export async function changedSinceTrial(context: CommonContext, hosts: readonly 
 export async function refuseChanged(
   context: CommonContext,
   hosts: readonly Host[],
-  again = '`evha resume`',
+  again = cited('resume'),
 ): Promise<void> {
   const changed = await changedSinceTrial(context, hosts)
   if (changed !== '')
-    throw blocked(`${changed}, so evha has not stopped the chain`, `${again} tests the files as they are now`)
+    throw blocked(
+      `${changed}, so evha has not stopped the chain`,
+      advice`${again} tests the files as they are now`,
+    )
 }

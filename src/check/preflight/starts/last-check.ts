@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { needsFallback } from '../../../base/errors.ts'
 import { fitClient } from '../../../evm/fit-client.ts'
 import { backFlag } from '../../../host/client/process.ts'
@@ -26,7 +27,7 @@ export async function prepareToGoAlone(
   if (why === undefined) return
   const cure =
     changed === '' ? `see that the execution client of ${name} runs, with ${backFlag}` : 'check that file'
-  if (!mayReturn) throw stuck(why, `${cure}; then \`evha resume\``)
+  if (!mayReturn) throw stuck(why, advice`${cure}; ${thenResume}`)
   throw needsFallback(
     `${why}. The single sequencer may not start, so evha returns to the cluster`,
     `${cure}; then type the command again`,

@@ -1,10 +1,12 @@
+import { type Advice, advice, andThen, cited, textOf, withoutWayOn } from '../../../base/advice.ts'
 import {
+  advisedFailureOf,
   blocked,
   EvhaError,
   type Failure,
-  failureOf,
   rethrowIfStopped,
   rethrowUnless,
+  withHost,
 } from '../../../base/errors.ts'
 import { tryBeside } from '../../../cluster/member/trial/smoke.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
@@ -25,7 +27,7 @@ import { configPath } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { boundDigest } from '../../../step-kit/approval-digest.ts'
 import type { GateEvidence, TriedStarts } from '../../../step-kit/facts.ts'
-import { cureIn, refuseBlocked } from '../../../step-kit/finding.ts'
+import { refuseBlocked } from '../../../step-kit/finding.ts'
 import { onEach, orNull, runOk } from '../../../step-kit/run-command.ts'
 import { type CommonContext, fact, type Host } from '../../../step-kit/step.ts'
 import { raftLinkFindings } from '../links.ts'
@@ -72,7 +74,7 @@ export interface StartPlan {
 /** More than files can change on a host, so an older trial is repeated. */
 const freshMs = 10 * 60_000
 
-type Obstacles = ReadonlyMap<Host, Failure>
+type Obstacles = ReadonlyMap<Host, Failure<Advice>>
 
 /** Throws the first obstacle while the chain runs. */
 export async function proveStarts(
@@ -125,7 +127,7 @@ export async function proveStarts(
   const { next = {}, prepared = [] } =
     (await plan.prepare?.(changes).catch((thrown: unknown) => {
       rethrowUnless(thrown, 'blocked', 'failed', 'usage')
-      return refuse(plan, 'goal', [failureOf(thrown)], changes)
+      return refuse(plan, 'goal', [advisedFailureOf(thrown)], changes)
     })) ?? {}
   for (const line of prepared) context.tell(line)
   const copies = await onEach([...found.keys()], (host) =>
@@ -164,7 +166,7 @@ export async function proveStarts(
       hasNewChanges:
         leaves !== 'stopped chain' && changes.some(({ host }) => found.get(host)?.listing.gate === gate),
       obstacles: {
-        goal: decisive(goal, coming).map(({ message, hint }) => `${message}; ${cureIn(hint)}`),
+        goal: decisive(goal, coming).map(({ message, hint }) => `${message}; ${textOf(withoutWayOn(hint))}`),
         fallback:
           leaves === 'stopped chain'
             ? ['the cluster makes no blocks']
@@ -232,9 +234,8 @@ async function obstaclesOn(
         () => [],
         (thrown: unknown) => {
           rethrowIfStopped(thrown, context.signal)
-          const { name } = host.spec
-          const message = thrown.message.startsWith(name) ? thrown.message : `${name}: ${thrown.message}`
-          return [[host, { ...failureOf(thrown), message }] as const]
+          const message = withHost(host.spec.name, thrown.message)
+          return [[host, { ...advisedFailureOf(thrown), message }] as const]
         },
       ),
     ),
@@ -280,17 +281,17 @@ async function tryNode(
 }
 
 /** The obstacles, unless enough other nodes can start. */
-const decisive = ({ on, needed = on.length }: Starts, obstacles: Obstacles): Failure[] =>
+const decisive = ({ on, needed = on.length }: Starts, obstacles: Obstacles): Failure<Advice>[] =>
   on.length - obstacles.size >= needed
     ? []
     : obstacles.size > 0
       ? [...obstacles.values()]
-      : [failureOf(blocked('too few members answer', 'bring them back'))]
+      : [advisedFailureOf(blocked('too few members answer', 'bring them back'))]
 
 function refuse(
   plan: StartPlan,
   which: 'goal' | 'fallback',
-  [first, ...more]: readonly Failure[],
+  [first, ...more]: readonly Failure<Advice>[],
   changes: readonly FileChange[],
 ): undefined {
   if (first === undefined) return
@@ -307,7 +308,7 @@ function refuse(
     message: `${first.message}. So ${what} could not start${which === 'fallback' ? ' again' : ''}, and evha has stopped nothing`,
     changedAnything: 'no',
     retryable: !leavesGate,
-    hint: `${cureIn(first.hint)}${undos.length === 0 ? '' : `. To undo the changes, type ${undos.join(', and ')}`}; then ${leavesGate ? '`evha rollback`' : '`evha resume`'}`,
+    hint: advice`${withoutWayOn(first.hint)}${undos.length === 0 ? '' : `. To undo the changes, type ${undos.join(', and ')}`}; ${andThen(leavesGate ? cited('rollback') : cited('resume'))}`,
     ...(more.length === 0 ? {} : { also: more.map(({ message }) => message) }),
   })
 }
@@ -318,7 +319,7 @@ function refuseEditedMeanwhile({ spec }: Host, before: FileListing, { files }: P
   if (edited !== undefined)
     throw blocked(
       `${spec.name}: ${edited.path} has changed during its trial start`,
-      'when nobody edits it any more: `evha resume`',
+      advice`when nobody edits it any more: ${cited('resume')}`,
     )
 }
 

@@ -1,5 +1,5 @@
 // A member's files that have changed since its process started are tried beside it, and its host notes the result.
-import { rethrowIfStopped } from '../../../base/errors.ts'
+import { rethrowIfStopped, withoutHost } from '../../../base/errors.ts'
 import { WhyNot } from '../../../base/why-not.ts'
 import { tryBeside } from '../../../cluster/member/trial/smoke.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
@@ -32,7 +32,7 @@ export async function tryPresentFiles(
     await tryBeside({ ...context, facts }, host, files, [])
   } catch (thrown) {
     rethrowIfStopped(thrown, context.signal)
-    const why = thrown.message.replace(`${given.spec.name}: `, '')
+    const why = withoutHost(given.spec.name, thrown.message)
     // A lost connection says nothing about the files.
     if (!isDamaged && thrown.kind !== 'unreachable' && thrown.kind !== 'timeout')
       await runOk(context, given, noteTrial(given.spec, 'failed', why))

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { rethrowIfStopped } from '../../../base/errors.ts'
 import { asksSignerAccount } from '../../../evnode/log/errors.ts'
 import { lastWordsIn } from '../../../evnode/log/last-words.ts'
@@ -35,6 +36,6 @@ export async function tryKeyring(context: TrialContext, host: Host, { withSigner
   if (opens !== true)
     throw stuck(
       `${name}: the node does not open the keyring of da.tx_signer; ${lastWordsIn(log)}`,
-      `give ${name} the keyring and the passphrase with which the chain submits; then \`evha resume\``,
+      advice`give ${name} the keyring and the passphrase with which the chain submits; ${thenResume}`,
     )
 }

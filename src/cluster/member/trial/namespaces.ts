@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { namespaceKeys } from '../../../evnode/da-namespace.ts'
 import { readLogLine } from '../../../evnode/log/line.ts'
 import { namespacesIn } from '../../../evnode/rpc/answers.ts'
@@ -30,6 +31,6 @@ export async function proveNamespaces(context: TrialContext, host: Host): Promis
   const key = namespaceKeys[other]
   throw stuck(
     `${host.spec.name}: as a member it would publish to another DA namespace than the live sequencer: its ${key} gives 0x${tried[other]}, and the chain uses 0x${live.value[other]}`,
-    `the chain keeps running. On ${source.spec.name} give ${key} the value with which the sequencer was started, in evnode.yaml, its flags or its environment; then \`evha resume\``,
+    advice`the chain keeps running. On ${source.spec.name} give ${key} the value with which the sequencer was started, in evnode.yaml, its flags or its environment; ${thenResume}`,
   )
 }

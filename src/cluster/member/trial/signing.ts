@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { type Command, changes, reads, script } from '../../../base/command.ts'
 import { shellFile } from '../../../base/shell-files.ts'
 import type { KmsSigner } from '../../../evnode/config/kms.ts'
@@ -90,7 +91,7 @@ async function untilSigned(context: TrialContext, host: Host, made: string, sign
   const refused = (why: string) =>
     stuck(
       `${name}: ${unit} cannot sign with the KMS: ${why}`,
-      `give ${name} credentials that may get the key's public part and sign with it, and network access to the KMS; then \`evha resume\``,
+      advice`give ${name} credentials that may get the key's public part and sign with it, and network access to the KMS; ${thenResume}`,
     )
   const genesis = await until(context, { timeoutMs: signedMs, everyMs: 250 }, async () => {
     const state = await unitStateOn(context, host, trialUnit(host.spec, 'smoke'))
@@ -110,7 +111,7 @@ async function untilSigned(context: TrialContext, host: Host, made: string, sign
   if (genesis.proposerAddress !== proposer)
     throw stuck(
       `${name}: its KMS key has the address ${genesis.proposerAddress}, but the chain's proposer is ${proposer}`,
-      `correct signer.kms in the evnode.yaml of ${name}, or in the files of its unit's environment; then \`evha resume\``,
+      advice`correct signer.kms in the evnode.yaml of ${name}, or in the files of its unit's environment; ${thenResume}`,
     )
 }
 

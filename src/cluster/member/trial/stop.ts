@@ -1,3 +1,4 @@
+import type { Advice } from '../../../base/advice.ts'
 import { changes, script } from '../../../base/command.ts'
 import { blocked } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
@@ -38,7 +39,7 @@ import { endTrials, scratchOf, startTrial, type TrialContext, trialUnit } from '
 /** The build to try, and what to do when it is refused. */
 export interface Build {
   readonly binary: string
-  readonly cure: string
+  readonly cure: Advice
   /** It will open a store that has got marks from evha, even if it closes its own. */
   readonly getsMarks?: boolean
 }

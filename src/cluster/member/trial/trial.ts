@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { changes, reads, script, sh } from '../../../base/command.ts'
 import { explainError } from '../../../evnode/log/errors.ts'
 import { fatalErrors } from '../../../evnode/log/logs.ts'
@@ -161,7 +162,7 @@ async function exited(context: TrialContext, host: Host, unit: string, { invocat
   if (fatal !== undefined)
     return stuck(
       `${host.spec.name}: the node does not start: ${fatal}`,
-      `${explainError(fatal)?.cure ?? `fix that on ${host.spec.name}`}; then \`evha resume\``,
+      advice`${explainError(fatal)?.cure ?? `fix that on ${host.spec.name}`}; ${thenResume}`,
     )
   return notStartable(context, host, await whyNotStarted(context, host, unit, 'the node exited'))
 }
@@ -174,6 +175,6 @@ function notStartable(
 ) {
   return stuck(
     `${spec.name}: ${spec.unit} cannot be started there: ${why}`,
-    `${runbook.newChain === null || besideLive !== undefined ? 'the chain keeps running' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; then \`evha resume\``,
+    advice`${runbook.newChain === null || besideLive !== undefined ? 'the chain keeps running' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; ${thenResume}`,
   )
 }

@@ -1,6 +1,7 @@
 // `--image` and `--client-image`: each name must stand for one content, before any of them runs.
 
-import { quoteAll } from '../../../base/quote.ts'
+import { advice, cited, type Given, joined } from '../../../base/advice.ts'
+import { quote } from '../../../base/quote.ts'
 import { type FoundImage, findImage, imagesIn } from '../../../host/container/image-origin.ts'
 import type { GateEvidence } from '../../../step-kit/facts.ts'
 import { onEach, orNull, runOk } from '../../../step-kit/run-command.ts'
@@ -28,14 +29,14 @@ export async function chooseImages(
   const differences = [differing(asked.image, nodes), differing(asked.client?.image, clients)].flat()
   const commands = choicesIn(asked, nodes).flatMap((ofNode) =>
     choicesIn(asked.client, clients).map((ofClient) => {
-      const options = optionsOf({ ...asked, ...ofNode.asked, client: ofClient.asked })
+      const options = Object.fromEntries(optionsOf({ ...asked, ...ofNode.asked, client: ofClient.asked }))
       const which = [...ofNode.origins, ...ofClient.origins].join(' with that of the client ')
-      return `for the image ${which}: \`${quoteAll(['evha', 'restart', 'RUNBOOK', ...options])}\``
+      return advice`for the image ${which}: ${cited('restart', options)}`
     }),
   )
   throw pointless(
     `${differences.join('. ')}. evha has moved no tag, and has run none of them`,
-    `no node was restarted; \`evha abort\` ends this restart; then type, ${commands.join('; or ')}`,
+    advice`no node was restarted; ${cited('abort')} ends this restart; then type, ${joined(commands, '; or ')}`,
   )
 }
 
@@ -71,15 +72,15 @@ const choicesIn = (asked: AskedVersion | undefined, images: readonly FoundImage[
       }))
 
 /** The options of `evha restart` that were read into `asked`. */
-const optionsOf = (asked: object, prefix = '--'): string[] =>
+const optionsOf = (asked: object, prefix = ''): (readonly [option: string, value: Given[string]])[] =>
   Object.entries(asked).flatMap(([key, value]: [string, unknown]) => {
     const option = prefix + key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
-    if (typeof value === 'string') return [option, value]
-    if (typeof value !== 'object' || value === null) return value === true ? option : []
-    if (key === 'client') return optionsOf(value, '--client-')
-    if (key === 'config') return Object.entries(value).flatMap((setting) => [option, setting.join('=')])
-    if (Array.isArray(value)) return value.flatMap((flag: string) => ['--client-flag', flag])
-    return 'path' in value ? [option, String(value.path)] : []
+    if (typeof value === 'string') return [[option, quote(value)]]
+    if (typeof value !== 'object' || value === null) return value === true ? [[option, true]] : []
+    if (key === 'client') return optionsOf(value, 'client-')
+    if (key === 'config') return [[option, Object.entries(value).map((setting) => quote(setting.join('=')))]]
+    if (Array.isArray(value)) return [[key === 'flags' ? 'client-flag' : option, value.map(quote)]]
+    return 'path' in value ? [[option, quote(String(value.path))]] : []
   })
 
 /** For a gate. `name` is the one that the operator typed. */

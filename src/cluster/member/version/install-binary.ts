@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { advice, cited } from '../../../base/advice.ts'
 import { binaryProblem, newerThanTested } from '../../../evnode/version.ts'
 import { type Binary, binaryOn } from '../../../host/binary.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
@@ -16,7 +17,7 @@ export interface AskedVersion {
 
 /** A run keeps what it was asked for, so `evha resume` would only fail again. */
 export const again = (right: string) =>
-  `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
+  advice`no node was restarted; ${cited('abort')} ends this restart, then type it again with ${right}`
 
 export async function readAskedBinary(
   { ops }: Pick<StepContext, 'ops'>,

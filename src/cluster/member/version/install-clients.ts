@@ -1,5 +1,6 @@
 // The `--client-*` options of `evha restart`, for members and for a single sequencer.
 
+import { advice, cited } from '../../../base/advice.ts'
 import { duration } from '../../../base/time-words.ts'
 import { installNewClient, type NewClient } from '../../../evm/upgrade/new-client.ts'
 import { clientStartMaxMs } from '../../../evm/upgrade/restart-client.ts'
@@ -63,7 +64,7 @@ export async function refuseOldNode(
   if (!endsOnRefusal(build ?? (await binaryOn(context, host, host.spec.binary)))) return
   throw pointless(
     `${host.spec.name}: its node would be too old for its execution client: ${whyNodeEnds}`,
-    `nothing was restarted; \`evha abort\` ends this restart. Upgrade the node before the client, with \`evha restart RUNBOOK --binary FILE\` or \`--image NAME\`; on a way back the client comes first`,
+    advice`nothing was restarted; ${cited('abort')} ends this restart. Upgrade the node before the client, with ${cited('restart', { binary: 'FILE' })} or \`--image NAME\`; on a way back the client comes first`,
   )
 }
 

@@ -1,5 +1,6 @@
 // Tests the guard against a build on a throwaway cluster, beside a member and away from its chain (decision 0013).
 
+import { type Advice, advice, cited } from '../../../base/advice.ts'
 import { type Command, changes, sh } from '../../../base/command.ts'
 import { shellProgram } from '../../../base/shell-files.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
@@ -61,7 +62,7 @@ export async function tryGuardOnNewBuild(
   if (present.verdict === 'unknown') return isUntestable(context, spec, present.why)
   throw pointless(
     `${spec.name}: the new build fails on a throwaway cluster, on which the present build runs: ${why}`,
-    `${again('another build')}. If the host was overloaded, \`evha resume\` repeats the test`,
+    advice`${again('another build')}. If the host was overloaded, ${cited('resume')} repeats the test`,
   )
 }
 
@@ -78,7 +79,7 @@ async function refuseReworded(
   if (lost.length === 0) return tellLacks(context, host.spec, lacks)
   throw pointless(
     `${name}: on a throwaway cluster the new build does not say ${quoted(lost)}. The guard and \`evha recover\` rely on those words, so evha has stopped no member`,
-    `${again('a release that this evha knows')}, or use a newer evha. If the host was overloaded, \`evha resume\` repeats the test`,
+    advice`${again('a release that this evha knows')}, or use a newer evha. If the host was overloaded, ${cited('resume')} repeats the test`,
   )
 }
 
@@ -102,7 +103,7 @@ export async function tryGuardOnPresentBuild(context: NodesContext, host: Host):
   return verdict === 'held' || isUntestable(context, spec, why)
 }
 
-const leaks = ({ name }: NodeSpec, which: string, why: string, hint: string) =>
+const leaks = ({ name }: NodeSpec, which: string, why: string, hint: Advice) =>
   pointless(
     `${name}: the guard cannot stop the ${which} build from signing, so a leader with an outdated store would sign heights twice: ${why}`,
     hint,

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { advice, thenResume } from '../../../base/advice.ts'
 import { reads, script } from '../../../base/command.ts'
 import { blocked } from '../../../base/errors.ts'
 import { runLocal } from '../../local.ts'
@@ -32,6 +33,6 @@ export async function certificateEndsMs(target: SshTarget, fingerprint: string):
   const why = listed.kind === 'finished' ? listed.stderr.trim().split('\n').at(-1) : listed.message
   throw blocked(
     `evha could not measure when your SSH certificate for ${target.name} expires: ssh-keygen -L does not list it${why ? ` (${why})` : ''}`,
-    'renew it, and put it into your agent or name its file with CertificateFile in your SSH configuration; then `evha resume`',
+    advice`renew it, and put it into your agent or name its file with CertificateFile in your SSH configuration; ${thenResume}`,
   )
 }

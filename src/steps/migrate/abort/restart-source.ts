@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { blocksBetween } from '../../../chain/blocks.ts'
 import { resumeSubmissions } from '../../../chain/da/before-stop.ts'
 import { downtimeAfter, downtimeBetween } from '../../../chain/downtime.ts'
@@ -57,7 +58,7 @@ export const checkConfigs: MigrationStep<'checkConfigs'> = {
     if (changed.length === 0) return done({})
     throw stuck(
       `${source.spec.name}: ${changed.join(' and ')} changed since the run began`,
-      'restore the old content, then `evha resume`',
+      advice`restore the old content, ${thenResume}`,
     )
   },
 }

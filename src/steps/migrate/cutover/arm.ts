@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../../base/advice.ts'
 import { pauseSubmissions } from '../../../chain/da/before-stop.ts'
 import { prepareMarks, renewMarks } from '../../../chain/da/marks.ts'
 import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
@@ -70,7 +71,7 @@ async function setStartHeights(context: MigrationContext): Promise<void> {
   if (height === null)
     throw stuck(
       `${source.spec.name}: its RPC does not report its DA-included height`,
-      'check that the chain runs, then `evha resume`',
+      advice`check that the chain runs, ${thenResume}`,
     )
   await onEach(context.nodes, (host) => runOk(context, host, setStartHeight(host.spec, height)))
 }
@@ -88,7 +89,7 @@ async function openDecision(context: MigrationContext): Promise<void> {
   if (recorded?.run === key.run && recorded.attempt === key.attempt)
     throw stuck(
       `${source.spec.name} has gone back by itself: its decision file says "${recorded.decision}" for this attempt`,
-      '`evha resume` makes the next attempt',
+      advice`${cited('resume')} makes the next attempt`,
     )
   throw contradiction(
     `${source.spec.name}: the decision file says "${written.stdout.trim()}"; another migration is running there, or was committed`,

@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../../base/advice.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { type HostInspection, inspectResources } from '../../../host/inspect.ts'
 import type { NodeStart } from '../../../step-kit/facts.ts'
@@ -44,7 +45,7 @@ export async function measureAll(context: MigrationContext): Promise<number> {
     message: `the last inspection of all hosts took ${tookMs} ms, more than ${roundMaxMs} ms, so its results may be out of date`,
     changedAnything: 'no',
     retryable: true,
-    hint: 'see which host is slow: `time ssh HOST uptime`; then `evha resume`',
+    hint: advice`see which host is slow: \`time ssh HOST uptime\`; ${thenResume}`,
   })
 }
 
@@ -59,7 +60,7 @@ export function refuseSpentBudget(
     message,
     changedAnything: 'no',
     retryable: false,
-    hint: 'the run goes back to the single sequencer; `evha resume --budget SECONDS` tries again with a higher budget',
+    hint: advice`the run goes back to the single sequencer; ${cited('resume', { budget: 'SECONDS' })} tries again with a higher budget`,
   })
 }
 

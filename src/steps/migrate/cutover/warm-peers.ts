@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { offlineHeight } from '../../../chain/offline-height.ts'
 import { type Queued, queuedTransactions } from '../../../chain/queue.ts'
 import { begin, seenUp } from '../../../cluster/start.ts'
@@ -126,6 +127,6 @@ function refuseLeftoverQueue(context: MigrationContext, queued: Queued): void {
     typeof queued === 'number'
       ? `${source.spec.name}: ${queued} transactions were still in its queue at the stop, and each member would run them again`
       : `${source.spec.name}: its queue may still have transactions, which each member would run again. evha could not read it: ${queued.unknown}`,
-    '`evha resume` makes the next attempt, which waits for an empty block before the stop',
+    advice`${cited('resume')} makes the next attempt, which waits for an empty block before the stop`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../../base/advice.ts'
 import { headOf } from '../../../chain/head.ts'
 import { changedSinceTrial } from '../../../check/preflight/starts/changes.ts'
 import { listTrials, withStarts } from '../../../check/preflight/starts/prove.ts'
@@ -100,8 +101,7 @@ async function tryStopOnce(
   const { binarySha256 } = fact(context, 'check')
   const earlier = facts.weighCutover?.stopTrial
   if (earlier?.binarySha256 === binarySha256) return earlier
-  const cure =
-    'use a newer evha, or a release of the node that this evha knows. The chain keeps running, and `evha abort` ends this run'
+  const cure = advice`use a newer evha, or a release of the node that this evha knows. The chain keeps running, and ${cited('abort')} ends this run`
   return { binarySha256, seen: await tryStop(context, source, { binary: source.spec.binary, cure }) }
 }
 
@@ -131,7 +131,7 @@ async function requireHead(context: MigrationContext): Promise<Head> {
   if (head === null)
     throw stuck(
       `${source.spec.name}: its RPC does not report its head`,
-      'check that the chain runs, then `evha resume`',
+      advice`check that the chain runs, ${thenResume}`,
     )
   return head
 }

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { blocked } from '../../../base/errors.ts'
 import { inheritedRoute, shouldPoll } from '../../../chain/da/polling.ts'
 import { memberFindings } from '../../../check/preflight/as-member/surroundings.ts'
@@ -119,7 +120,7 @@ async function checkAgain(
   if (isOtherNamespace || check.kms !== first.kms || (spec.user ?? live.unitState.user) !== first.user)
     throw blocked(
       `${spec.name}: its DA namespace, its kind of key or its user has changed, and the copies on the peers depend on them`,
-      'undo that change. To keep it, type `evha abort`, restart the sequencer, and begin again',
+      advice`undo that change. To keep it, type ${cited('abort')}, restart the sequencer, and begin again`,
     )
   return { check, polls: await pollsAgain(context, live, buildOf(survey)) }
 }

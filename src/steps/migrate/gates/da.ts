@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { blocked } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../../chain/da/access.ts'
@@ -46,7 +47,7 @@ export async function inspectDa(context: MigrationContext, roundMs: number): Pro
   const all = Object.values(await onEach(nodes, inspect))
   const blocker = all.flatMap(({ findings }) => findings).find(({ level }) => level === 'blocks')
   if (blocker !== undefined)
-    throw blocked(`${blocker.host}: ${blocker.what}: ${blocker.why}`, `${blocker.cure}; then \`evha resume\``)
+    throw blocked(`${blocker.host}: ${blocker.what}: ${blocker.why}`, advice`${blocker.cure}; ${thenResume}`)
   const ms = slowestMs(all) - roundMs
   return {
     height: Math.min(...all.flatMap(({ head }) => (head.kind === 'ok' ? head.value : []))),

@@ -1,3 +1,4 @@
+import { textOf } from '../../../base/advice.ts'
 import { type DaPlace, endpointAt } from '../../../chain/da/places.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
 import { lossRows } from '../../../check/host-loss.ts'
@@ -162,7 +163,7 @@ async function membersNow(context: MigrationContext) {
 const findingRows = (findings: readonly Finding[]): GateEvidence['evidence'] =>
   findings.flatMap(({ level, host, what, cure }) => [
     [level, `${host}: ${what}`] as const,
-    ['', cure] as const,
+    ['', textOf(cure)] as const,
   ])
 
 const isFork = ({ id }: Finding) => id === 'member-forked' || id === 'chain-forked'
@@ -178,7 +179,7 @@ const daRows = (not: NotSubmitted | null, first: number): GateEvidence['evidence
     ? [['DA', `has block ${first}, the first one of the cluster`]]
     : [
         ['DA', not.why],
-        ['next', `${not.cure}; then \`evha resume\`; or go back with \`evha rollback\``],
+        ['next', `${textOf(not.cure)}; then \`evha resume\`; or go back with \`evha rollback\``],
       ]
 
 const withoutQuorum = 'bring members back, then `evha resume`; or go back with `evha rollback`'

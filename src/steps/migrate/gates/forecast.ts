@@ -1,3 +1,4 @@
+import { advice, cited, thenResume } from '../../../base/advice.ts'
 import { blocked, type EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import type { DaPlace } from '../../../chain/da/places.ts'
@@ -98,7 +99,7 @@ async function measureRound(context: MigrationContext): Promise<number> {
 const tooSlow = (ms: number, host: string): EvhaError =>
   blocked(
     `the hosts are too slow for the cutover: inspecting all of them may take ${seconds(roundAtGateMaxMs)} at most, but the fastest of ${roundsMax} tries took ${duration(ms)}; ${host} answers last`,
-    `see what keeps ${host} busy: \`uptime\` and \`top\` there. When it answers within ${seconds(roundAtGateMaxMs)}: \`evha resume\``,
+    advice`see what keeps ${host} busy: \`uptime\` and \`top\` there. When it answers within ${seconds(roundAtGateMaxMs)}: ${cited('resume')}`,
   )
 
 export const budgetMsOf = ({ runbook }: MigrationContext) => runbook.window.budgetSeconds * 1_000
@@ -111,6 +112,6 @@ export function refuseOverBudget(context: MigrationContext, { parts, delays }: F
   const why = delays.map(([label, words]) => `; ${label}: ${words}`).join('')
   throw blocked(
     `the chain would be down for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)} (window.budgetSeconds); the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
-    'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the downtime again; or allow a longer downtime: `evha resume --budget SECONDS`',
+    advice`make the slow part faster, ${thenResume}, which copies the latest changes and predicts the downtime again; or allow a longer downtime: ${cited('resume', { budget: 'SECONDS' })}`,
   )
 }

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import type { Gossip, PoolsFact } from '../../../evm/mesh/facts.ts'
 import { watchGossip } from '../../../evm/mesh/gossip.ts'
@@ -33,7 +34,7 @@ export async function joinPools(
       message: `the execution clients do not share their transaction pools: ${loss}`,
       changedAnything: 'yes',
       retryable: true,
-      hint: `${cures.join('; ')}; then \`evha resume\``,
+      hint: advice`${cures.join('; ')}; ${thenResume}`,
     })
   const peers = isComplete ? `the execution clients of ${namesOf(mesh.clients)} are peers` : ''
   if (gossip !== undefined && gossip !== known) context.tell(`${peers}; ${gossip.words}`)

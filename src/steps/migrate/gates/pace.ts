@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { median } from '../../../base/median.ts'
 import { timeMsOf } from '../../../chain/blocks.ts'
 import { heightOf } from '../../../chain/head.ts'
@@ -18,8 +19,10 @@ export async function predictedPaceRows(context: MigrationContext): Promise<Gate
   )?.blockEveryMs
   if (before === undefined || (!before.isClose && measuredMs === undefined)) return []
   const pace = before.isClose ? await predictPace(context, before.blockTimeMs) : before
-  const again = '. A run keeps its runbook, so after an edit: `evha abort`, and begin again'
-  refuseBlocked(paceFindings(context.runbook, pace).map((one) => ({ ...one, cure: one.cure + again })))
+  const again = advice`. A run keeps its runbook, so after an edit: ${cited('abort')}, and begin again`
+  refuseBlocked(
+    paceFindings(context.runbook, pace).map((one) => ({ ...one, cure: advice`${one.cure}${again}` })),
+  )
   const earlier = measuredMs === undefined ? {} : { everyMs: measuredMs, seen: 'measured in an earlier run' }
   return [['blocks', paceInWords({ ...pace, ...earlier })]]
 }

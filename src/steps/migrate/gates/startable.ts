@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { portFindings, roomFindings } from '../../../check/preflight/resource-findings.ts'
 import type { ResourceInspection } from '../../../host/inspect.ts'
 import type { Finding } from '../../../step-kit/finding.ts'
@@ -65,4 +66,4 @@ function resourcesOf(name: string, seen: ResourcesByHost) {
 }
 
 const unstartable = ({ host, what, cure }: Finding) =>
-  stuck(`${host}: ${what}`, `${cure}; then \`evha resume\``)
+  stuck(`${host}: ${what}`, advice`${cure}; ${thenResume}`)

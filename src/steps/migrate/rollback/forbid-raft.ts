@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
 import { fencedFile } from '../../../host/fence/key-aside.ts'
@@ -30,7 +31,7 @@ export const stopAll: MigrationStep<'stopAll'> = {
     if (lost !== undefined)
       throw stuck(
         `${lost} does not answer, and the rollback cannot continue without it`,
-        `bring ${lost} back, then \`evha resume\``,
+        advice`bring ${lost} back, ${thenResume}`,
       )
     return holdDown(context, 'first')
   },

@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import type { Command } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
@@ -186,5 +187,5 @@ export const overtaken = ({ run, runbook }: MigrationContext, wentOn: readonly s
     message: `the hosts have ended the rollback: ${wentOn.join(', ')} heard nothing from this workstation for ${runbook.window.deadManSeconds} s, or rebooted, and started the cluster again`,
     changedAnything: 'yes',
     retryable: true,
-    hint: `\`evha rollback ${run}\` begins it again`,
+    hint: advice`${cited('rollback', { run })} begins it again`,
   })

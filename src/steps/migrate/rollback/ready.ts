@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { askRunningStore, askStore } from '../../../chain/offline-height.ts'
 import { roomFindings } from '../../../check/preflight/resource-findings.ts'
 import { proveWayBack } from '../../../cluster/single/container.ts'
@@ -100,7 +101,7 @@ const sourceSilent = ({ spec: { name } }: Host): Unseen => ({
 
 const halfRepaired = ({ spec: { name } }: Host): Unseen => ({
   what: `${name} must become the single sequencer, but its repair was not finished`,
-  cure: `finish it with \`evha repair RUNBOOK ${name}\`, or let another node continue with \`evha recover RUNBOOK\``,
+  cure: advice`finish it with ${cited('repair', { node: name })}, or let another node continue with ${cited('recover')}`,
 })
 
 const raftLogsUnread = (hosts: readonly Host[]): Unseen => ({

@@ -1,10 +1,11 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { listTrials, withStarts } from '../../../check/preflight/starts/prove.ts'
 import { lastCopyRows } from '../../../cluster/keys/remove-copies.ts'
 import { isAttached, updateLauncher } from '../../../cluster/single/container.ts'
-import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { curesOf, orSilent } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step-kit/approval-digest.ts'
 import type { GateEvidence } from '../../../step-kit/facts.ts'
 import type { Risky } from '../../../step-kit/risk.ts'
@@ -98,16 +99,13 @@ function refuseUnready({ chosen }: MigrationContext, { runs, inTheWay, unseen }:
   if (missing.length === 0) return
   throw new EvhaError({
     kind: 'blocked',
-    message: `a rollback is not possible now, and evha has stopped nothing: ${sentences(missing, 'what')}`,
+    message: `a rollback is not possible now, and evha has stopped nothing: ${[...new Set(missing.map(({ what }) => what))].join('; ')}`,
     changedAnything: 'no',
     retryable: false,
-    hint: `${sentences(missing, 'cure')}; then type \`evha rollback\` again. The cluster keeps running meanwhile${
+    hint: advice`${curesOf(missing)}; then type ${cited('rollback')} again. The cluster keeps running meanwhile${
       inTheWay.length > 0
         ? ''
         : '. To roll back without the missing evidence: docs/rolling-back.md, `--confirm unseen=CHAIN_ID`'
     }`,
   })
 }
-
-const sentences = (all: readonly Unseen[], part: keyof Unseen) =>
-  [...new Set(all.map((one) => one[part]))].join('; ')

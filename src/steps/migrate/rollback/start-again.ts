@@ -1,3 +1,4 @@
+import { advice, cited } from '../../../base/advice.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { resumeSubmissions } from '../../../chain/da/before-stop.ts'
 import { heightOf } from '../../../chain/head.ts'
@@ -32,7 +33,7 @@ export const startAgain: MigrationStep<'startAgain'> = {
     if (await isTakenBack(context))
       throw stuck(
         `${context.source.spec.name}: the commit was reverted, or may have been, so this node may have made blocks as the single sequencer since`,
-        '`evha rollback` continues with the single sequencer',
+        advice`${cited('rollback')} continues with the single sequencer`,
       )
   },
   apply: async (context) => {

@@ -1,5 +1,6 @@
+import { textOf } from '../../../base/advice.ts'
 import type { Ranked } from '../../../cluster/single/ranking.ts'
-import { orSilent } from '../../../cluster/single/unseen.ts'
+import { curesOf, orSilent } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step-kit/approval-digest.ts'
 import type { GateEvidence } from '../../../step-kit/facts.ts'
 import { done, notYet } from '../../../step-kit/step.ts'
@@ -57,7 +58,7 @@ function waysOn(
   { unseen, ranked, above }: Ranked,
 ): GateEvidence['evidence'] {
   const { name } = source.spec
-  const cures = [...new Set(unseen.map(({ cure }) => cure))].join('; ')
+  const cures = textOf(curesOf(unseen))
   const wait = cures === '' ? '`evha resume` continues by itself' : `${cures}; then \`evha resume\``
   const again =
     above === null

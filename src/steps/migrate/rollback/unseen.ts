@@ -1,5 +1,6 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { EvhaError } from '../../../base/errors.ts'
-import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { curesOf, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { disarmDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { endRestoring } from '../../../host/start-files/start-files.ts'
 import { bootId } from '../../../host/systemd/systemd.ts'
@@ -27,7 +28,7 @@ export async function askOperator(context: MigrationContext, unseen: readonly Un
     message: unseen.map(({ what }) => what).join('; '),
     changedAnything: 'no',
     retryable: false,
-    hint: `${[...new Set(unseen.map(({ cure }) => cure))].join('; ')}; then \`evha resume\` reads everything again`,
+    hint: advice`${curesOf(unseen)}; ${thenResume} reads everything again`,
   })
 }
 

@@ -1,3 +1,4 @@
+import { advice, thenResume } from '../../../base/advice.ts'
 import { type Command, changes, script } from '../../../base/command.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
@@ -47,7 +48,7 @@ export const stopWriters: MigrationStep<'stopWriters'> = {
     const source = context.source.spec.name
     // Before the commit the source can sign alone; after it the source needs the others.
     if (reached.unreached.includes(source) && !isCommitted(context))
-      throw stuck(`${source} does not answer and may still sign`, 'bring that host back, then `evha resume`')
+      throw stuck(`${source} does not answer and may still sign`, advice`bring that host back, ${thenResume}`)
     return done(reached)
   },
 }
