@@ -44,6 +44,23 @@ day('a restart fails while the finding stands for which check has printed it', a
   expect(await today.run(0, restart)).toMatchObject({ ok: true, cure: { state: 'cured' }, failure: null })
 })
 
+day('the printed restart of one member fails when its old DA comes back meanwhile', async (today) => {
+  await today.migrated()
+  const text = today.host('node-2').files.read(config) ?? ''
+  const revert = () => today.runOnHost('node-2', `printf %s '${text}' > ${config}`)
+  today.set('node.da', { address: 'http://10.0.0.9:7980' })
+  await today.expectExit(0, `restart RUNBOOK ${confirm('restart')}`)
+  await revert()
+  const cure = (await today.check(0)).findings.find(({ id }) => id === 'da-differs')?.cure
+  expect(cure).toContain('--node node-2')
+  const restart = `${cure} ${confirm('restart')}`
+  expect(await today.run(1, restart, { clearUp: atEnd(revert) })).toMatchObject({
+    ok: false,
+    cure: { state: 'stands', findings: [{ id: 'da-differs', host: 'node-2' }] },
+  })
+  expect(await today.run(0, restart)).toMatchObject({ ok: true, cure: { state: 'cured' } })
+})
+
 day('a finding with another cure fails no restart, and a chore takes no verdict', async (today) => {
   await printedRestart(today)
   const restart = `restart RUNBOOK ${confirm('restart')}`
