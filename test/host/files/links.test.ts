@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
 import {
+  chmodSync,
   lchownSync,
   lstatSync,
   mkdirSync,
@@ -54,7 +55,15 @@ const writers: readonly (readonly [string, string, (dir: string) => Command])[] 
   [
     'a part of a large file',
     'part',
-    (dir) => run(sh('unpack-ranges.sh', { root: dir, lock: dir, part: 'part', to: '12' }, '0', '12')),
+    (dir) =>
+      run(
+        sh(
+          'unpack-ranges.sh',
+          { root: dir, dir: '.', lock: dir, owner: '', part: 'part', to: '12' },
+          '0',
+          '12',
+        ),
+      ),
   ],
 ]
 
@@ -152,11 +161,13 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
 
   test("a large file is completed behind the user's link to its own disk", () => {
     const dir = homeBesideRoot()
+    // The copy runs as that user, who must get to its own disk.
+    chmodSync(dir, 0o755)
     lchownSync(`${dir}/kept`, nobody, nobody)
     link('../kept', `${dir}/home/data`)
     writeFileSync(`${dir}/kept/big.part`, text)
     const file = { part: 'data/big.part', path: 'data/big', size: 20, mode: 600, owner: nobody, touched: 1 }
-    const complete = sh('complete-part.sh', { root: `${dir}/home`, lock: dir, ...file })
+    const complete = sh('complete-part.sh', { root: `${dir}/home`, dir: 'data', lock: dir, ...file })
     expect(locally(run(complete))).toMatchObject({ code: 0, stderr: '' })
     expect(statSync(`${dir}/kept/big`)).toMatchObject({ size: 20, uid: nobody })
   })
