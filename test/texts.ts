@@ -126,9 +126,12 @@ export const everywhere = <T>(look: (file: string, node: Node) => readonly T[]):
   [...sources].flatMap(([file, { nodes }]) => nodes.flatMap((node) => look(file, node)))
 
 /** Every value with this name: as a property, or as an argument for a parameter of that name. */
-export const toldAs = (name: string): Told[] =>
+export const toldAs = (name: string): Told[] => piecesOf(name).flat()
+
+/** The same, with the pieces of each value together: advice has its commands apart from its words. */
+export const piecesOf = (name: string): Told[][] =>
   everywhere((file, node) => {
-    const told = (given: Node) => saidBy(file, given).map((text) => ({ file, text }))
+    const told = (given: Node) => [saidBy(file, given).map((text) => ({ file, text }))]
     if (node.type === 'Property') return nameOf(node['key']) === name ? told(node['value'] as Node) : []
     if (node.type !== 'CallExpression') return []
     const given = node['arguments'] as readonly Node[]

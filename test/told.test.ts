@@ -8,7 +8,7 @@ import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
 import { commandOn, verbs } from '../src/run/command-on.ts'
 import { chooseCure, warns, whereIdle } from '../src/step-kit/finding.ts'
-import { allTexts, commandCalls, type Told, toldAs, value } from './texts.ts'
+import { allTexts, commandCalls, piecesOf, type Told, toldAs, value } from './texts.ts'
 
 const takesAway =
   /\b(stop|kill|pkill|end|move|remove|delete|empty|wipe|disable|mask|umount|mv|rm|(?<!put-)away)\b|systemctl restart/i
@@ -29,9 +29,10 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
     expect.stringMatching(/keys\/former-members\.ts: wipe that host/),
   ])
   // The search must find such a cure where one exists.
-  const idle = toldAs('idleCure')
+  const idle = piecesOf('idleCure').filter((pieces) => pieces.length > 0)
   expect(idle.length).toBeGreaterThan(10)
-  for (const one of idle) expect(one.text, said(one)).toMatch(takesAway)
+  for (const pieces of idle)
+    expect(pieces.map(({ text }) => text).join(' '), pieces[0]?.file).toMatch(takesAway)
 })
 
 test('such a cure is only shown for an idle host', () => {

@@ -1,4 +1,4 @@
-import { type Advice, advice, cited, onHost } from '../base/advice.ts'
+import { type Advice, advice, cited } from '../base/advice.ts'
 import { duration } from '../base/time-words.ts'
 import { byRestart, type DaAccess, inspectAccess, slowestMs, submitBlockerIn } from '../chain/da/access.ts'
 import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
@@ -162,8 +162,8 @@ export async function whyNotSubmitted(
   if (blocker !== undefined)
     return { why: `${missing.why}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
   // A run is open, so `evha restart` would refuse.
-  const restart = onHost(leader.spec.name, `systemctl restart ${leader.spec.unit}`)
-  return { why: missing.why, cure: await findCureOfUnsent(context, leader, restart) }
+  const byGuard = `wait three minutes, in which the guard of ${leader.spec.name} gives the lead to a member that can take it`
+  return { why: missing.why, cure: await findCureOfUnsent(context, leader, byGuard) }
 }
 
 /** The same, and throws when the block is not on DA. `then` is what to type after the cure. */

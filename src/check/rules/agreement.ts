@@ -6,7 +6,7 @@ import { chainRecord, refusedBy } from '../../evnode/on-host/namespace-record.ts
 import { installMemberFence, recordPath, writeRecord } from '../../host/fence/member-fence.ts'
 import { configPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, warns } from '../../step-kit/finding.ts'
+import { blocks, chooseCure, type Finding, warns, whereIdle } from '../../step-kit/finding.ts'
 import { ifKnown } from '../measured.ts'
 import type { Roster } from '../roster.ts'
 import type { Snapshot } from '../snapshot.ts'
@@ -106,18 +106,19 @@ function differs(spec: NodeSpec, own: readonly Departure[], isOut: boolean): Fin
       ? `${key} to the value with which the members were started`
       : `${key} to ${shownValue(key, usual)}`,
   )
-  return blocks('settings-differ', spec.name, {
+  const edit = `on ${spec.name} set ${wanted.join(' and ')}, in ${configPath(spec)} or in the flag that overrides it`
+  const finding = blocks('settings-differ', spec.name, {
     what: `${inFiles.length === 0 ? 'its process still runs' : 'it is configured'} with another ${keys} than the chain uses${isOut ? ', so its fence refuses its start' : ''}`,
     why: own.every(({ key }) => changedTogether.includes(key))
       ? "the chain's pace would change whenever this member leads"
       : 'as the leader it would not use DA as the other nodes do, and finality would stop',
     cure:
-      inFiles.length === 0
-        ? restart
-        : advice`on ${spec.name} set ${wanted.join(' and ')}, in ${configPath(spec)} or in the flag that overrides it${isOut ? `; then: systemctl daemon-reload; systemctl restart ${spec.unit}` : advice`. If it has started since that edit: ${ifSo(restart)}`}`,
+      inFiles.length === 0 ? restart : advice`${edit}. If it has started since that edit: ${ifSo(restart)}`,
     evidence:
       inFiles.length === 0
         ? 'GetNamespace of each member'
         : inFiles.map(({ key, value }) => `its ${key} is ${shownValue(key, value)}`).join(', '),
   })
+  const ofIdle = whereIdle(`${edit}; then: systemctl daemon-reload; systemctl restart ${spec.unit}`, finding)
+  return chooseCure(ofIdle, new Set(isOut && inFiles.length > 0 ? [spec.name] : []))
 }

@@ -77,7 +77,7 @@ function losesBlocks({ spec, config }: MemberSettings): Finding[] {
     blocks('node-setting', spec.name, {
       what: losing.problem,
       why: losing.why,
-      cure: advice`${evha('restart', { config: safeThreshold })}; if a variable of the unit sets it, remove that variable first`,
+      cure: advice`${evha('restart', { config: safeThreshold })}; if a variable of the unit sets it, give that variable this value instead`,
       evidence: `evnode.yaml, and the flags and variables of ${spec.unit} above it`,
     }),
   ]

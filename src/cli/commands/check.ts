@@ -100,9 +100,7 @@ function nextAfter(
 function withoutFailedCures({ report, done }: Fixed): CheckReport {
   const renewed = <One extends Pick<ShownFinding, 'host' | 'what' | 'cure'>>(one: One): One => {
     const why = done?.find(({ host, what }) => host === one.host && what === one.what)?.failed ?? null
-    return why === null
-      ? one
-      : { ...one, cure: `remove what has made evha's fix fail on ${one.host}: ${why}` }
+    return why === null ? one : { ...one, cure: `mend what has made evha's fix fail on ${one.host}: ${why}` }
   }
   return {
     ...report,

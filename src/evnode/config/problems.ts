@@ -140,7 +140,7 @@ const warnings: readonly Rule[] = [
 /** The settings of a single sequencer under which evha must not end it. */
 export function databaseProblems(config: NodeConfig): readonly ConfigProblem[] {
   const losing = losingThreshold(config)
-  const cure = `set ${safeThreshold.replace('=', ': ')} ${then}; first remove a flag or a variable that overrides it`
+  const cure = `set ${safeThreshold.replace('=', ': ')} ${then}; a flag or a variable that overrides it needs that value too`
   return losing === null ? [] : [{ blocks: true, ...losing, cure }]
 }
 

@@ -1,6 +1,6 @@
 // Compares a node's forwarders with the runbook, and with the kernel's rules.
 
-import { advice, evha, onHost } from '../../base/advice.ts'
+import { evha } from '../../base/advice.ts'
 import { changes, script } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { isUp, readUnit, showUnit } from '../../host/systemd/systemd.ts'
@@ -36,14 +36,13 @@ export function openFindings(
 ): Finding[] {
   const open = openIn(installed)
   if (open.length === 0) return []
-  const units = open.flatMap(({ unit }) => [unit, serviceOf(unit)]).join(' ')
   return [
     blocks('member-ports', spec.name, {
       what: `a forwarder listens on ${open.map(({ listen }) => hostPort(listen.host, listen.port)).join(' and ')}, and its firewall rule is missing or overtaken`,
       why: "without it other hosts can reach the node's loopback ports, and send transactions past the proxy",
       cure:
         runbook.traffic.route === null
-          ? advice`name its proxy in the runbook under traffic, and repeat this check. If no proxy uses it, ${onHost(spec.name, `systemctl disable --now ${units}`)}`
+          ? 'name its proxy in the runbook under traffic, and repeat this check. If no proxy uses it: docs/users.md#what-evha-installs'
           : evha('check', { fix: true }),
       evidence: 'ss -ltn, and the table raw of iptables',
     }),
