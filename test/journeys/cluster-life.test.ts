@@ -152,6 +152,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     )
     const last = Math.max(...(await committedBlocks(three)).map(({ height }) => height))
     expect(said).toContain(`halted after block ${last};`)
+    await onAll(three, '! systemctl start ev-node')
     await expectExit(three, 0, 'resume', 'start')
     await onAll(
       three,

@@ -9,7 +9,11 @@ export const memberDropInName = '91-evha-member.conf'
 export const guardDropInName = '94-evha-guard.conf'
 
 /** The drop-ins with which a procedure refuses every start for some time. */
-export const holdDropInNames = { repair: '92-evha-repair.conf', recover: '93-evha-recover.conf' } as const
+export const holdDropInNames = {
+  halt: '92-evha-halt.conf',
+  repair: '92-evha-repair.conf',
+  recover: '93-evha-recover.conf',
+} as const
 
 /** Each host has its own, so they are no part of a unit that evha copies or tries. */
 export const isOwnDropIn = (path: string) =>

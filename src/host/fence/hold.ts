@@ -16,7 +16,10 @@ const placesOf = (spec: NodeSpec, by: Holder) => [
   ...(by === 'repair' ? [permitDropInPath(spec)] : []),
 ]
 
-/** Installs a drop-in that names its run. It lasts over a reboot, and does not affect a running process. */
+/**
+ * Installs a drop-in that names its run. It lasts over a reboot, and does not affect a running process.
+ * It takes the place of a halt's hold, because a repair or a recovery must be able to start that member.
+ */
 export const installHold = (spec: NodeSpec, by: Holder, run: string, dropIn: string): Command =>
   changes(
     `keep ${spec.unit} from being started`,
@@ -24,11 +27,13 @@ export const installHold = (spec: NodeSpec, by: Holder, run: string, dropIn: str
       `. atomic-write.sh
 mkdir -p "\${1%/*}"
 write_atomic "$1" "$2# Held by $3"
+[ "$1" = "$4" ] || rm -f "$4"
 sync "\${1%/*}"
 systemctl daemon-reload`,
       holdPath(spec, by),
       dropIn,
       run,
+      holdPath(spec, 'halt'),
     ),
   )
 

@@ -29,8 +29,8 @@ export const startMember: Step<'startMember', RepairFacts> = {
     if (fact(context, 'weighRepair').client === 'start') await startClient(context, fact(context, 'check'))
     await endFullNodeOf(context)
     await fenceAndStamp(context)
-    // An aborted recovery leaves its hold on a host that was away.
-    await runOk(context, member, releaseHolds(member.spec, 'repair', 'recover'))
+    // An aborted recovery, or a halt, leaves its hold on a host that was away.
+    await runOk(context, member, releaseHolds(member.spec, 'repair', 'recover', 'halt'))
     await runOk(context, member, allowRaft(member.spec))
     const { active } = await unitStateOn(context, member, unit)
     // A hanging process reacts to nothing but SIGKILL.

@@ -14,6 +14,8 @@ import { proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs } from '../../cluster/start.ts'
 import { stopForGood } from '../../cluster/stop.ts'
 import { gapSince } from '../../cluster/turn.ts'
+import { holdDropIn } from '../../evnode/unit/permit.ts'
+import { installHold, releaseHolds } from '../../host/fence/hold.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import {
   editedIn,
@@ -79,6 +81,18 @@ async function mustOwn(context: Context): Promise<void> {
     throw stuck('another run has stopped the members since', advice`${cited('check')} shows their state`)
 }
 
+/** A halt may last for hours, in which a colleague or a playbook may start a unit. */
+async function keepDown(context: Context, host: Host): Promise<void> {
+  const { spec } = host
+  await runOk(context, host, disableUnit(spec.unit))
+  if (!askedOf(context).halt) return
+  const dropIn = holdDropIn(
+    `${spec.paths.evha}/halt/over`,
+    'the chain is halted, and `evha status` says how it goes on',
+  )
+  await runOk(context, host, installHold(spec, 'halt', context.run, dropIn))
+}
+
 export const haltAll: Step<'haltAll', RestartFacts> = {
   name: 'haltAll',
   plan: ({ runbook }) => [...holdInWords(runbook), 'stop all members at one height; no reboot starts them'],
@@ -116,7 +130,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
         ),
       )
       const height = await stopAtOneHeight(context, leader)
-      await onEach(context.nodes, (host) => runOk(context, host, disableUnit(host.spec.unit)))
+      await onEach(context.nodes, (host) => keepDown(context, host))
       return { height, leader: leader.spec.name }
     }),
   verify: async (context, { height, leader = '' } = {}) => {
@@ -190,7 +204,7 @@ export const weighStart: Step<'weighStart', RestartFacts> = {
         evidence: [
           [
             'the chain',
-            `is halted after block ${height}; no member starts by itself, not even after a reboot`,
+            `is halted after block ${height}; systemd refuses to start a member, also after a reboot`,
           ],
           ['to go back', '`evha abort` starts the members with their old files'],
         ],
@@ -201,6 +215,7 @@ export const weighStart: Step<'weighStart', RestartFacts> = {
 
 const startEach = (context: Context, side: FileSide) =>
   onEach(context.nodes, async (host) => {
+    if (askedOf(context).halt) await runOk(context, host, releaseHolds(host.spec, 'halt'))
     await runOk(
       context,
       host,

@@ -373,6 +373,8 @@ day(
     await today.migrated()
     await today.expectExit(0, 'restart RUNBOOK --halt --config node.block_time=1500ms --dry-run')
     await today.expectExit(4, `${slower} --halt`)
+    for (const name of namesOf(today))
+      expect((await today.on(name, `systemctl start ${unit}`)).code).not.toBe(0)
     await today.makesNoBlock(60_000)
     for (const name of namesOf(today))
       expect((await today.on(name, `systemctl show ${unit} --property=UnitFileState`)).stdout).toContain(
@@ -412,6 +414,9 @@ day('a host is lost while the chain is halted, and the others start', async (tod
     'node-3 did not answer',
   )
   expect(await today.nextBlock(90_000)).toBe('the cluster')
+  today.reconnect()
+  await today.expectExit(0, `repair RUNBOOK node-3 ${confirm('repair')}`)
+  await today.check(0)
 })
 
 day('no run starts members that another run has stopped since', async (today) => {
@@ -429,4 +434,12 @@ day('stopped members are the only cause, and what follows from them stands under
   const { said } = await today.expectExit(6, 'check RUNBOOK')
   expect(said).not.toMatch(/traffic-port-closed|reaches DA/)
   expect(said).toContain('so every node: not checked')
+})
+
+day('a recovery starts a member that a halt holds', async (today) => {
+  await today.migrated()
+  await today.expectExit(4, `restart RUNBOOK --halt ${confirm('restart')}`)
+  today.cutOff('node-2', 'node-3')
+  await today.expectExit(0, `recover RUNBOOK --lost node-2,node-3 ${confirm('recover')} ${confirm('unseen')}`)
+  expect(await today.nextBlock()).toBe('node-1 alone')
 })
