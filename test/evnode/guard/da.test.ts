@@ -121,7 +121,7 @@ test("it trusts the authority in the node's SSL_CERT_FILE", async () => {
     createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, da.serve),
   )
   // The guard's own environment lacks the variable.
-  const asGuard = `unset SSL_CERT_FILE; ${compare}`
+  const asGuard = `unset SSL_CERT_FILE; ${patienceFor({})}${compare}`
   expect(await da.run(asGuard, `https://127.0.0.1:${port}`)).toBe('no-answer')
   expect(await da.run(asGuard, `https://127.0.0.1:${port}`, { SSL_CERT_FILE: cert })).toBe('0')
 })
@@ -129,5 +129,7 @@ test("it trusts the authority in the node's SSL_CERT_FILE", async () => {
 test("it goes through the node's HTTP_PROXY", async () => {
   const da = new FakeDa({ counters, blobs: known })
   const env = { HTTP_PROXY: `http://127.0.0.1:${await listening(createServer(da.serve))}` }
-  expect(await da.run(`unset HTTP_PROXY; ${compare}`, 'http://da.invalid:26658', env)).toBe('0')
+  expect(await da.run(`unset HTTP_PROXY; ${patienceFor({})}${compare}`, 'http://da.invalid:26658', env)).toBe(
+    '0',
+  )
 })
