@@ -59,7 +59,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     async (lab) => {
       const before = [await identities(lab), await invocationOn(lab, 'node-1', clientUnit)]
       const failing =
-        '#!/bin/sh\ncase "$*" in *.evha/tree/*) echo broken off >&2; exit 9 ;; esac\nexec /bin/mv "$@"\n'
+        '#!/bin/sh\ncase "$*" in */dev/fd/8/tree/*) echo broken off >&2; exit 9 ;; esac\nexec /bin/mv "$@"\n'
       await runOnHost(lab, 'node-2', 'cat > bin/mv; chmod 755 bin/mv', failing)
       expect((await expectExit(lab, 1, 'migrate RUNBOOK')).said).toContain(
         'node-2: putting the copy in place ended with exit 9',
