@@ -6,7 +6,7 @@ import { copyRunning } from '../../src/cluster/copy-running.ts'
 import { largeFileBytes } from '../../src/host/transfer/read-parts.ts'
 import type { Host } from '../../src/step-kit/step.ts'
 import { noSshd } from './openssh.ts'
-import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
+import { expectEqualStores, ground, seed, useGround, withoutSystemd } from './seeding-ground.ts'
 
 /** Lays a table that its database has finished long ago. */
 function table(node: string, number: number, bytes = 100): string {
@@ -21,7 +21,7 @@ function table(node: string, number: number, bytes = 100): string {
 function removing(path: string, after: RegExp): [Host, ...Host[]] {
   const { source, peers } = ground.context
   const run: Host['remote']['run'] = async (command, signal) => {
-    const outcome = await source.remote.run(command, signal)
+    const outcome = await source.remote.run(withoutSystemd(command), signal)
     if (after.test(command.says) && existsSync(path)) {
       truncateSync(path)
       rmSync(path)

@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSy
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
+import type { Command } from '../../src/base/command.ts'
 import { closeDirectCopy, directWays } from '../../src/host/copy/direct-ways.ts'
 import { copyPass } from '../../src/host/copy/store-pass.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
@@ -150,3 +151,7 @@ copy: { via: direct }
     'test',
   )
 }
+
+/** These hosts have no systemd to name the node's user, who is root. */
+export const withoutSystemd = (command: Command): Command =>
+  command.says.startsWith('read the state of') ? { ...command, argv: ['echo', 'User='] } : command

@@ -23,7 +23,7 @@ import type { Finished } from '../../src/remote/remote.ts'
 import type { Host } from '../../src/step-kit/step.ts'
 import { takesAll } from '../samples.ts'
 import { noSshd } from './openssh.ts'
-import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
+import { expectEqualStores, ground, seed, useGround, withoutSystemd } from './seeding-ground.ts'
 
 describe.skipIf(noSshd !== undefined)(
   `seeding from host to host${noSshd === undefined ? '' : ` (${noSshd})`}`,
@@ -135,12 +135,7 @@ describe.skipIf(noSshd !== undefined)(
       const merged = join(ground.data('node-1'), 'testapp', '000099.sst')
       writeFileSync(merged, randomBytes(1000))
       const run: Host['remote']['run'] = async (command, signal) => {
-        // These hosts have no systemd to name the node's user.
-        const asksUnit = command.says.startsWith('read the state of')
-        const ended = await source.remote.run(
-          asksUnit ? { ...command, argv: ['echo', 'User='] } : command,
-          signal,
-        )
+        const ended = await source.remote.run(withoutSystemd(command), signal)
         if (command.says.startsWith('take a snapshot') && existsSync(merged)) {
           // As badger does it.
           truncateSync(merged, 0)
