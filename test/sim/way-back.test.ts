@@ -35,7 +35,8 @@ test.each(sampleOf(cells, 2))(
   },
 )
 
-test.each(['window.arm', 'window.stop', 'window.prove', 'gate.commit', 'commit.start'])(
+// Before the stop the run goes back instead: test/sim/days/da-at-stop.test.ts.
+test.each(['window.sync', 'window.prove', 'gate.commit', 'commit.start'])(
   'a DA that stops answering in %s costs no attempt',
   async (state) => {
     const { broken, story, commands } = await simulate({
