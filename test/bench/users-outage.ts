@@ -1,4 +1,4 @@
-// `script/bench users [ROUNDS] --outage`: a single sequencer is frozen for 40 s, and then its cluster's followers are stopped as long,
+// `script/bench users [ROUNDS] --outage`: a single sequencer is stopped for 40 s, and then its cluster's followers are stopped as long,
 // without a word to the proxy. Users send 256 KiB a second, so the proxy holds two blobs' worth.
 
 import { writeFileSync } from 'node:fs'
@@ -38,18 +38,16 @@ async function becomesFinal(hosts: Hosts, running: readonly string[]): Promise<v
 
 async function outage(hosts: Hosts, running: readonly string[], away: readonly string[], bytes: number) {
   const isCluster = running.length > 1
-  // A single sequencer that anybody but evha stops may lose finality by itself (known-problems.md: 19).
-  const [leave, comeBack] = isCluster ? ['stop', 'start'] : ['kill -s STOP', 'kill -s CONT']
   const onEach = (verb: string) =>
     Promise.all(away.map((host) => outputOnHost(hosts, host, `systemctl ${verb} ev-node`)))
   const users = new Users(txUrl, 2 ** 18 / bytes, connectOn(hosts.dir, 'da', addressOf('da'), 9090), bytes)
   let heldFromMs: number
   try {
     await sleep(3_000)
-    await onEach(leave)
-    heldFromMs = isCluster ? Date.now() + noticedMs : 0
+    await onEach('stop')
+    heldFromMs = Date.now() + (isCluster ? noticedMs : 0)
     await sleep(awayMs)
-    await onEach(comeBack)
+    await onEach('start')
     await makesBlocks(hosts, ...running)
     // New requests arrive while the held ones go on.
     await sleep(10_000)
