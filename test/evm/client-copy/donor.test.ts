@@ -35,7 +35,7 @@ test('only chunks that have changed are sent, and a damaged stream is not taken 
   timeout: 120_000,
 }, async () => {
   const dir = scratch()
-  mkdirSync(`${dir}/from`)
+  for (const name of ['from', 'to']) mkdirSync(`${dir}/${name}`)
   const [source, peer] = ['from', 'to'].map((name) => ({
     spec: { ...nodeIn(dir), name },
     remote: recording(name, ({ argv }) => {
