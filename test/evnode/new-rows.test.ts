@@ -56,7 +56,7 @@ test.each([
   })
   expect(words.filter((word) => /index\.(login|serves|upstream)/.test(word))).toEqual([
     '--evnode.index.login=/etc/node/index-login',
-    '--evnode.index.serves=10.0.0.1:9000',
+    '--evnode.index.serves=127.0.0.1:9000',
     '--evnode.index.upstream=10.0.0.1:4000',
   ])
   expect(secrets).toEqual([{ from: '/work/login', to: '/etc/node/index-login' }])

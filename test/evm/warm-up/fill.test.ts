@@ -22,7 +22,7 @@ test('while a peer copies a large seed for its full node, evha tells how much is
   }
   const peer: Host = { spec: { ...nodeIn('/d'), name: 'node-2' }, remote: { ...answering, run } }
   const context = {
-    facts: { check: { dataBytes: 300 * gib } },
+    facts: { check: { dataBytes: 300 * gib, user: '' } },
     now: () => nowMs,
     sleep: async (ms: number) => {
       nowMs += ms

@@ -40,6 +40,7 @@ async function soaked(before: Heads, after: Heads, late?: Late): Promise<string>
     signal: new AbortController().signal,
     watched: async () => ({ daRead: true }),
     rpc: ({ spec }: Host) => ({
+      namespace: async () => ({ kind: 'timeout', afterMs: 1 }),
       state: async () => {
         const height = heads[nodes.findIndex((node) => node.spec.name === spec.name)] ?? null
         return height === null
