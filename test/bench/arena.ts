@@ -48,17 +48,17 @@ export async function outputOnHost(hosts: Hosts, host: string, command: string, 
  * A new chain on node-1 with this many blocks, which then makes one block a second. Removes all traces of earlier
  * chains.
  */
-export async function freshChain(hosts: Hosts, blocks: number): Promise<void> {
+export async function freshChain(hosts: Hosts, blocks: number, pollsDa = false): Promise<void> {
   await Promise.all([
     outputOnHost(hosts, 'da', 'systemctl restart da'),
     ...hosts.names.map((host) => clear(hosts, host)),
   ])
   await beginChain(hosts)
-  await configure(hosts, `${buildingBlockMs}ms`)
+  await configure(hosts, `${buildingBlockMs}ms`, pollsDa)
   await outputOnHost(hosts, 'node-1', `cat > ${unit}`, unitText('always', 1))
   await outputOnHost(hosts, 'node-1', 'systemctl daemon-reload && systemctl enable -q --now ev-node.service')
   await outputOnHost(hosts, 'node-1', '/opt/evha/node --input-type=module -e "$(cat)"', building(blocks))
-  await configure(hosts, '1s')
+  await configure(hosts, '1s', pollsDa)
   await outputOnHost(hosts, 'node-1', 'systemctl restart ev-node')
   await until('DA to have the chain', () => daHas(hosts, blocks))
 }
@@ -162,11 +162,11 @@ async function layPeer(hosts: Hosts, host: string, files: string): Promise<void>
   )
 }
 
-async function configure(hosts: Hosts, blockTime: string): Promise<void> {
+async function configure(hosts: Hosts, blockTime: string, pollsDa: boolean): Promise<void> {
   const merged = mergeConfig(await outputOnHost(hosts, 'node-1', `cat ${config}`), {
     'node.aggregator': true,
     'node.block_time': blockTime,
-    'da.address': `http://${addressOf('da')}:7980`,
+    'da.address': `http://${pollsDa ? 'poll@' : ''}${addressOf('da')}:7980`,
     'da.namespace': 'bench-namespace',
     'p2p.listen_address': '/ip4/0.0.0.0/tcp/7676',
     'signer.signer_path': `${home}/config`,

@@ -67,7 +67,8 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
 /** Throws when the chain does not become final again. */
 export async function measureOutages(hosts: Hosts, rounds: number): Promise<void> {
   writeFileSync(hosts.runbook, runbookOf(hosts))
-  await freshChain(hosts, 10)
+  // With a WebSocket to DA a single sequencer loses finality at a plain stop, whatever a proxy does (known-problems.md: 18, 19).
+  await freshChain(hosts, 10, true)
   await withRoute(hosts)
   await becomesFinal(hosts, ['node-1'])
   say(
