@@ -33,11 +33,11 @@ keep_filter() {
   local wanted="$hold $abstains $isUnfit $fault $hasReadDa $hasReadAll $agreed $clockWindow $claimsLead $isCutOff $holdsUsers $admitted"
   # The next look then checks the jumps to the chains too.
   if [ "$wanted" != "$filter" ]; then set_rules && knownRules=unknown || exit 1
-  # A change between an installation and its listing lasts until the next one.
   elif ((now - filteredAt >= 10)) || have_rules_changed; then
     install_filter && filteredAt=$now || exit 1
     list_all_rules
-    knownRules=$listedRules
+    # A firewall makes its changes in a row, and one may lie between the installation and this listing. So the next look installs again.
+    if [[ $knownRules == unknown || $knownRules == "$listedRules" ]]; then knownRules=$listedRules; else knownRules=unknown; fi
   fi
   filter=$wanted
   ((hasOwnerMatch || toldOfOwner++)) || echo "The kernel lacks the module xt_owner, so every user of this host reaches the cluster's Raft ports."

@@ -151,6 +151,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['keep_filter', ' || have_rules_changed', ''],
     ['print_missing_jumps', ' && !isLate[from]', ''],
     ['keep_filter', 'install_filter', 'set_rules'],
+    ['keep_filter', 'else knownRules=unknown', 'else knownRules=$listedRules'],
   ],
   otherNamespace: [['survey_peers', 'isUnlike=1', ':']],
   lostDefaultFilter: [],

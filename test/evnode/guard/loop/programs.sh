@@ -21,6 +21,11 @@ has_module() { [ ! -e "$HOST/no-$1" ]; }
 
 save_rules() {
   tables=$HOST/tables/${name%-save}
+  # Another program empties that file before the listing with this number.
+  if [ -s "$HOST/empties" ] && read -r left emptied < "$HOST/empties"; then
+    echo "$((left - 1)) $emptied" > "$HOST/empties"
+    [ "$left" != 1 ] || : > "$HOST/$emptied"
+  fi
   for table in raw filter security; do
     echo "*$table"
     for file in "$tables.$table".evha-*; do [ ! -e "$file" ] || echo ":${file##*.} - [0:0]"; done

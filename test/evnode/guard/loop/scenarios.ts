@@ -112,6 +112,14 @@ async function undoesChanges(host: GuardedHost, program: string) {
       String(change),
     ).toEqual(abstaining)
   }
+  // The guard lists its rules to find a change, to place its jumps, and to remember the result. A second change comes before the last.
+  // It also installs its rules every ten seconds, which must not help here.
+  await host.later(10 - (host.uptime % 10))
+  await host.rounds(8)
+  host.write('empties', `3 ${chain}`)
+  host.write(chain)
+  await host.rounds(8)
+  expect(host.passing).toEqual(standing)
 }
 
 /** A leader whose store lacks the last block of its log. */
