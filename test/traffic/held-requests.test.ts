@@ -90,6 +90,23 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     await expectAllInSmallBlocks(node, sent, 2.5 * mib + portionBytes / 2)
   })
 
+  test('a crowd that waits for a block costs the proxy little more than one that waits for a leader', async () => {
+    let isLate = false
+    const node: Sequencer = new Sequencer('node-1').run(() => node.leads && !isLate)
+    const { port, ticks } = await proxyOf([node])
+    const sent = post(port, 3_000, 4 * kib)
+    const cost = async () => -(await ticks()) + (await sleep(4_000).then(ticks))
+    await sleep(1_000)
+    const forLeader = await cost()
+    node.leads = true
+    await expect.poll(() => node.taken.length, soon).toBeGreaterThan(0)
+    isLate = true
+    const forBlock = await cost()
+    isLate = false
+    await expectAllInSmallBlocks(node, [sent])
+    expect(forBlock).toBeLessThan(5 * forLeader)
+  })
+
   test('on a good day no request waits for a block', async () => {
     const node = new Sequencer('node-1', true).run()
     const { port } = await proxyOf([node])

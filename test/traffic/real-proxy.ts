@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { type AddressInfo, connect, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -55,5 +55,10 @@ export async function proxyFor(
     return old.replace('Pid: ', '')
   }
   const listens = () => expect.poll(worker, { timeout: 20_000 }).toMatch('Pid')
-  return Object.assign(sendSoon, { listens, reload, port, socket })
+  /** The processor time of its worker, in ticks. */
+  const ticks = async () => {
+    const stat = readFileSync(`/proc/${(await worker()).replace('Pid: ', '')}/stat`, 'utf8').split(' ')
+    return Number(stat[13]) + Number(stat[14])
+  }
+  return Object.assign(sendSoon, { listens, reload, ticks, port, socket })
 }

@@ -40,7 +40,7 @@ function Count:http_payload(txn, message)
   if ticket == nil then return end
   end_ticket(ticket)
   self.turn, self.endedMs = self.turn or turn_for(ends, self.passed + waiting + wrappingBytes), self.endedMs or now()
-  local id = self.turn(txn)
+  local id = self.turn()
   if id then
     self.isPassed = true
     return end_ticket(id, true)

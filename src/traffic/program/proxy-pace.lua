@@ -86,22 +86,27 @@ local function enqueue(queue, bytes)
 end
 
 -- A hold counts from the moment of evha's order, before the program has noticed it.
-local function is_open(txn) return producer ~= nil and is(txn.f:srv_is_up("chain/" .. producer.name)) end
+-- The fetch `srv_is_up` writes into the string that Lua gives it, which makes each further call slower until a crowd stalls the proxy.
+local askedAtMs, askedOf, wasUp = 0, nil, false
+local function is_open()
+  if producer == nil then return false end
+  if now() ~= askedAtMs or producer ~= askedOf then askedAtMs, askedOf, wasUp = now(), producer, is_up(producer.name) end
+  return wasUp
+end
 
 -- Returns a function that says whether these bytes may pass now, by the id of their ticket. The id 0 needs no end.
 local function turn_for(queue, bytes)
   local ticket = nil
-  return function(txn)
-    local isOpen = is_open(txn)
-    if isOpen and (bytes == 0 or ticket == nil and not is_paced()) then
+  return function()
+    if (bytes == 0 or ticket == nil and not is_paced()) and is_open() then
       unsealed = unsealed + bytes
       note_arrived(bytes)
       return 0
     end
     if bytes > 0 and (ticket == nil or ticket.isDropped) then ticket = enqueue(queue, bytes) end
     if ticket and ticket.id then
-      ticket.isTaken = isOpen
-      if isOpen then return ticket.id end
+      ticket.isTaken = is_open()
+      if ticket.isTaken then return ticket.id end
       end_ticket(ticket.id)
       ticket = nil
     end
@@ -122,7 +127,7 @@ end)
 
 -- A body in chunks gets its true turn at its end. This guess only keeps the node from holding many large ones until then.
 local function guess_bytes(txn)
-  if is_open(txn) and not is_paced() then return 0 end
+  if is_open() and not is_paced() then return 0 end
   core.msleep(50)
   local seen = txn.f:req_body_len() or 0
   return seen < seenBytesMax and seen + 1 or shareBytes // 16
@@ -135,7 +140,7 @@ core.register_action("await_turn", { "http-req" }, function(txn)
   local bytes = (txn:get_var("txn.chunked") and guess_bytes(txn) or txn:get_var("txn.bytes") or 0) + #(txn.f:query() or "")
   local turn = turn_for(requests, bytes > 0 and bytes + wrappingBytes or 0)
   while age(cameMs) <= waitMaxMs and not is(txn.f:stopping()) do
-    local id = turn(txn)
+    local id = turn()
     if id then return txn:set_var("txn.ticket", id) end
     txn:set_var("txn.came", date)
     core.msleep(look_ms())
