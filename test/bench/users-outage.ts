@@ -12,8 +12,8 @@ import { confirm, until } from '../site/site.ts'
 import { freshChain, outputOnHost, runbookOf } from './arena.ts'
 
 const awayMs = 40_000
-/** A node that ends loses what it has accepted and not sealed. A leader notices within this time that its majority is gone. */
-const noticedMs = 3_000
+/** Until the proxy's next check, a forwarder takes requests for a node that has ended, and they get status 502. */
+const noticedMs = 400
 /** Each makes 256 KiB a second. */
 const sizes = [64, 4, 256, 16, 1_024].map((kib) => kib * 2 ** 10)
 const say = (text: string) => process.stdout.write(`${text}\n`)
@@ -41,11 +41,11 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
   const onEach = (verb: string) =>
     Promise.all(away.map((host) => outputOnHost(hosts, host, `systemctl ${verb} ev-node`)))
   const users = new Users(txUrl, 2 ** 18 / bytes, connectOn(hosts.dir, 'da', addressOf('da'), 9090), bytes)
-  let heldFromMs: number
+  let awayFromMs: number
   try {
     await sleep(3_000)
     await onEach('stop')
-    heldFromMs = Date.now() + (isCluster ? noticedMs : 0)
+    awayFromMs = Date.now() + (isCluster ? 0 : noticedMs)
     await sleep(awayMs)
     await onEach('start')
     await makesBlocks(hosts, ...running)
@@ -55,13 +55,19 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
     users.stop()
   }
   await users.answered()
+  // A former leader gets the lead back for its queue.
+  const isSealed = async () => {
+    await users.readFrom(connectOn(hosts.dir, 'node-1', '127.0.0.1', 7331))
+    return !isCluster || (await users.count([])).lost === 0 || undefined
+  }
   await sleep(3_000)
+  await until('every accepted transaction in a block', isSealed, 180_000).catch(() => undefined)
   await becomesFinal(hosts, running)
-  await users.readFrom(connectOn(hosts.dir, 'node-1', '127.0.0.1', 7331))
-  const { sent, refused, lost, longestWaitMs } = await users.count([])
-  const missed = users.missingAtMs.filter((atMs) => atMs >= heldFromMs).length
-  if (missed > 0) process.exitCode = 1
-  return [bytes, sent, missed, refused, lost, longestWaitMs]
+  await isSealed()
+  const { sent, refused, lost, twice, longestWaitMs } = await users.count([])
+  const missed = users.missingAtMs.filter((atMs) => atMs >= awayFromMs).length
+  if (missed > 0 || twice > 0) process.exitCode = 1
+  return [bytes, sent, missed, refused, lost, twice, longestWaitMs]
 }
 
 /** Throws when the chain does not become final again. */
@@ -72,9 +78,9 @@ export async function measureOutages(hosts: Hosts, rounds: number): Promise<void
   await withRoute(hosts)
   await becomesFinal(hosts, ['node-1'])
   say(
-    "| away | bytes each | sent | in no block, without a leader's last seconds | all refused | all accepted and lost | longest wait, ms | final |",
+    '| away | bytes each | sent | sent during the outage or later, and in no block | all refused | all accepted and lost | twice | longest wait, ms | final |',
   )
-  say(`|${'---|'.repeat(8)}`)
+  say(`|${'---|'.repeat(9)}`)
   const round = async (k: number, running: readonly string[], away: readonly string[], what: string) =>
     say(
       `| ${[what, ...(await outage(hosts, running, away, sizes[k % sizes.length] ?? 0)), 'yes'].join(' | ')} |`,

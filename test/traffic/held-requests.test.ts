@@ -3,6 +3,8 @@
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { request } from 'node:http'
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { portionBytes } from '../../src/traffic/proxy-config.ts'
@@ -144,6 +146,22 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       expect(await waiting).toMatchObject({ body: 'taken by b' })
     },
   )
+
+  test('a leader whose followers have gone gets no request until it has made a block without them', async () => {
+    const all = [new Sequencer('a', true), new Sequencer('b'), new Sequencer('c')] as const
+    const [a, b, c] = all
+    let hasMajority = true
+    a.run(() => hasMajority)
+    const send = await proxyOf(all)
+    expect(await send()).toMatchObject({ body: 'taken by a' })
+    ;[hasMajority, b.answers, c.answers] = [false, false, false]
+    const isClosed = async () =>
+      /^chain,a,.*,MAINT/m.test(await text(connect(send.socket).end('show stat\n')))
+    await expect.poll(isClosed, { timeout: 3_000, interval: 20 }).toBe(true)
+    const waiting = send()
+    hasMajority = true
+    expect(await waiting).toMatchObject({ body: 'taken by a' })
+  })
 
   test("a new leader that is ready by the old one's last block gets requests after its own", async () => {
     const node = new Sequencer('a')

@@ -12,6 +12,7 @@ export class Sequencer {
   readonly name: string
   leads = false
   isReady = true
+  answers = true
   aheadMs = 0
   height = 7
   lastBlockMs = Date.now()
@@ -50,6 +51,7 @@ export class Sequencer {
 
   async start(): Promise<Target> {
     const rpc = createServer(({ url = '' }, response) => {
+      if (!this.answers) return void response.destroy()
       response.setHeader('date', new Date(Date.now() + this.aheadMs).toUTCString())
       if (url === '/raft/node') this.checks += 1
       if (url.endsWith('/GetState')) this.looks += 1

@@ -13,7 +13,7 @@ begin_clock() {
   number_in "$volatile/clock"
   clockBase=$number clockOffset=0 isHeldForClock=0
   ((clockBase > 0)) || set_clock_base $((wall - now))
-  rm -f "$volatile"/{clock-compared,claimant}
+  rm -f "$volatile/clock-compared"
   hold_at_clock_jump
 }
 
@@ -35,14 +35,14 @@ hold_at_clock_jump() {
   forbid
 }
 
-# A leader's sleep of 0.2 s, which a jump cuts short.
+# A leader's sleep of 0.2 s, in which it looks at the clock.
 doze() {
-  for _ in {1..19}; do
-    read -r -t 0.01 _ <&4
+  for _ in {1..9}; do
+    read -r -t 0.02 _ <&4
     printf -v number '%(%s)T' -1
-    ((number - wall <= clockJumpMax)) || break
+    ((number - wall <= clockJumpMax)) || hold_at_clock_jump
   done
-  tick 0.001
+  tick 0.02
 }
 
 # Prints whether that peer has this time: `same` or `other`; `mute` if no guard of its host tells.
@@ -84,44 +84,14 @@ observe_clock() {
   if [ "$clock" != same ] && ((hasAnswered && (logged > 0 || isLive || hasClockJumped))); then
     every $((isHeldForClock ? 0 : 3)) compare_clocks "$clockOffset"
   fi
-  ((isNewSecond)) || return 0
-  note clock-wait "$clockWait $loggedTime"
-  observe_claims
+  ((!isNewSecond)) || note clock-wait "$clockWait $loggedTime"
 }
 
-# --- The transactions that a held leader has accepted stay in the queue on its disk, and only it can put them into a block.
-
+# The transactions that it has accepted stay in its queue (guard-queue.sh).
 leave_for_clock() {
   if ((!wasHeld)) && [ "$state" = own ]; then write_durably "$kept/queued" 1; fi
   say "This member leads, and the clock of its host has jumped $((clockOffset - clockBase)) s ahead. No quorum shares that time, so it may not sign."
   give_lead 1
   why='This member follows until its clock is right.'
   end
-}
-
-# Notes a peer that wants the lead back, if the peers are a quorum.
-find_claimant() {
-  local peer
-  for peer in "${peers[@]}"; do
-    if ask_raft "$peer" "$queueQuestion" || ! ask_raft "$peer"; then continue; fi
-    survey_at_once ${#peers[@]}
-    (($(grep -c . <<< "$survey") < quorum)) || echo "$peer" > "$volatile/claimant"
-  done
-}
-
-observe_claims() {
-  if ((hasProduced)) && [ -e "$kept/queued" ]; then rm -f "$kept/queued"; fi
-  claimsLead=0
-  if [[ -e $kept/queued && $role == follower && $clock == same ]]; then claimsLead=$((isCalm && !isUnfit && hasReadDa)); fi
-  if [[ $role:$hold:$state == leader:none:own ]] && ((isCalm && roleAge >= 10)); then every 10 find_claimant; fi
-  exists hasClaimant claimant
-}
-
-# The steps of a planned stop follow.
-return_lead() {
-  record_remedy 0
-  read -r claimant < "$volatile/claimant"
-  rm -f "$volatile/claimant"
-  say "The member ${claimant%/*} has the right time again, and may have transactions in its queue. This member gives the lead back to it."
-  hasClaimant=0 leavesAt=$((now + 45))
 }

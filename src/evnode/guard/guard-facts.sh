@@ -105,7 +105,7 @@ initial_facts() {
   refusedAfter=0    # how long after the jump the peers still had another time
   loggedTime=0      # of the last block in the Raft log
   clockWait=0       # until that time
-  claimsLead=0      # it has lost the lead by a jump, and can take it back
+  claimsLead=0      # it has lost the lead with transactions in its queue, and can take it back
   hasClaimant=0     # a peer is in that state
 
   # Its peers

@@ -10,15 +10,17 @@
 . guard-access.sh
 . guard-pace.sh
 . guard-clock.sh
+. guard-queue.sh
 
 declare -A jobPid jobAt since
 # After so many blocks and so many calm seconds the chain runs well, and failed leaders are forgotten. So many of them double a wait.
 goodBlocks=20 goodSeconds=20 failedLeadersMax=4
 
-# The id of a job that has ended may belong to another process by now.
+# The id of a job that has ended may belong to another process by now. It may also be a zombie for long: when a short `read -t`
+# expires before it has begun, Bash 5.2 blocks arbitrary signals from then on, such as SIGCHLD.
 is_running() {
-  local parent
-  { read -r _ _ _ parent _ < "/proc/${jobPid[$1]:-none}/stat"; } 2>/dev/null && [ "$parent" = $$ ]
+  local status parent
+  { read -r _ _ status parent _ < "/proc/${jobPid[$1]:-none}/stat"; } 2>/dev/null && [[ $parent == "$$" && $status != Z ]]
 }
 
 # every SECONDS COMMAND...: in the background, and never twice at once.
@@ -277,6 +279,7 @@ observe() {
   age=$((now - beganAt)) idle=$((now - roseAt)) entryIdle=$((now - entryAt)) votesAge=$((now - votesAt))
   observe_finality
   observe_clock
+  ((!isNewSecond)) || observe_claims
 }
 
 begin_observing() {
@@ -284,7 +287,7 @@ begin_observing() {
   beganAt=$now roseAt=$now answeredAt=$now entryAt=$now votesAt=$now logReadAt=$now loggedAt=-99999 observedAt=0
   lastEntry='' firstStored='' rises=0 submitted=0 ledTerm=0
   TZ=UTC printf -v beganTime '%(%FT%T)T' -1
-  rm -f "$volatile"/{disk,client,da,peers}
+  rm -f "$volatile"/{disk,client,da,peers,claimant}
   exists wasHeld held
   exists isBehind behind
   read_highest

@@ -60,12 +60,19 @@ choose_target() {
   (($1 == synced && logged <= synced + 1)) || target=$((synced < $1 ? synced : $1 - 1))
 }
 
+# note_left_lead HEIGHT: for guard-queue.sh, after a leader that has ended by itself. If its log has a block above its store,
+# Raft may commit that block, and the queue would bring its transactions a second time.
+note_left_lead() {
+  if [ -n "$led" ] && (($1 >= logged)) && ! is_started_by_hand; then note left-lead "$logged 0"; fi
+}
+
 # Returns 1 if the member must not start, and 2 if its state stays in doubt.
 roll_back_if_in_doubt() {
   local height target
   read_executed
-  ((hasRebooted || executed > synced)) || return 0
+  ((hasRebooted || executed > synced)) || { note_left_lead "$synced" && return 0; }
   read_store_height || return 2
+  note_left_lead "$height"
   choose_target "$height"
   ((target < height && target > 0)) || return 0
   # Blocks from before the cluster are in no Raft log, and after a power cut of all members each would give up the same block.

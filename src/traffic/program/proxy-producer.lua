@@ -6,8 +6,10 @@
 local blockWithinMs = 5000
 -- A follower refuses a block that is further ahead of its clock.
 local aheadMaxMs = 60000
--- The producer is asked this often while requests wait, and else after a rest. A follower is asked only for its clock and its last block.
-local hurriedMs, restMs, followerRestMs = 100, 400, 1000
+-- The producer is asked this often while requests wait, and else after a rest. A follower is asked whether it runs, and for its clock and its last block.
+local hurriedMs, restMs, followerRestMs = 100, 400, 250
+-- A leader that has lost its majority has exited after this time.
+local exitsWithinMs = 4000
 
 local beganMs = now()
 -- The node that gets requests, and when it last made a block or began to get them.
@@ -61,6 +63,7 @@ local function inspect(node)
   local status, headers, state = ask_once(node, "/evnode.v1.StoreService/GetState")
   local dateMs, block = status and date_in(headers), status and block_in(state)
   node.answers = dateMs and block and true or false
+  node.silentMs = not node.answers and (node.silentMs or now()) or nil
   if not node.answers then return end
   set_clock(node, dateMs, askedMs)
   -- A block that it has got as a follower says nothing about it as a leader.
@@ -81,9 +84,19 @@ local function count_members(is_such)
   return count
 end
 
+-- Such a leader accepts transactions until it exits. Its next block, or its survival, shows that only the proxy has lost its followers.
+local function may_lack_majority(node)
+  local answering, lostMs = 0, 0
+  for _, other in ipairs(nodes) do
+    if other.name ~= single then answering, lostMs = answering + (other.silentMs and 0 or 1), math.max(lostMs, other.silentMs or 0) end
+  end
+  return 2 * answering <= #nodes - 1 and age(lostMs) < exitsWithinMs and (node.roseMs or 0) < lostMs + 2 * restMs
+end
+
 local function can_produce(node)
   if not (node.ledMs and node.answers) or is_future(node.block, node) then return false end
   local isMember = node.name ~= single
+  if isMember and may_lack_majority(node) then return false end
   -- Its followers end at its blocks, and then it does.
   if isMember and 2 * count_members(function(other) return node.offsetMs - other.offsetMs > aheadMaxMs end) > #nodes - 1 then return false end
   if node.roseMs and age(node.roseMs) < blockWithinMs then return true end
@@ -118,7 +131,7 @@ for _, node in ipairs(nodes) do
     if leads ~= (node.ledMs ~= nil) then
       node.ledMs, node.roseMs, node.isReady, node.answers, triedMs = leads and now() or nil, nil, false, false, 0
     end
-    if not node.isOpen or not leads then judge(node) end
+    if not node.isOpen or not leads or may_lack_majority(node) then judge(node) end
     local isHurried = age(waitedMs) < 1000
     if (leads or node.name ~= single) and age(triedMs) >= (not leads and followerRestMs or isHurried and hurriedMs or restMs) then
       triedMs = now()

@@ -188,6 +188,10 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
     ['compare_clocks', 'verdict=other', 'verdict=same; same=9'],
     ['leave_for_clock', 'write_durably "$kept/queued" 1', ':'],
   ],
+  lostMajority: [['observe_claims', '  observe_lost_majority', ':']],
+  cutOffLeader: [['observe_lost_majority', ' || 2 * (logged - height) > now - aloneAt', '']],
+  unstoredBlock: [['note_left_lead', ' && (($1 >= logged))', '']],
+  claimant: [['give_lead', '|| successor=$claimant', '|| :']],
   allClocksJump: [['observe_clock', 'set_clock_base "$clockOffset"', ':']],
   futureBlock: [
     ['as_held_leader', 'waits_for_clock', 'false'],

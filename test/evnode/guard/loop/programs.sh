@@ -62,7 +62,7 @@ case $name in
       *MainPID,InvocationID) cat "$HOST/main-process" ;;
       *User,UID*) cat "$HOST/node-user" ;;
       *=DropInPaths) cat "$HOST/drop-ins" ;;
-      *NRestarts*) echo 0 ;;
+      *NRestarts*) if [ -e "$HOST/restarted" ]; then echo 1; else echo 0; fi ;;
       is-active*) echo active ;;
     esac
     ;;

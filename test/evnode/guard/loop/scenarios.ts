@@ -163,6 +163,28 @@ async function expectDoubt(host: GuardedHost, doubt: string) {
 const electionsStarted = ({ node }: GuardedHost) =>
   node.peers.map(({ requests }) => requests.filter(({ type }) => type === 'timeoutNow').length)
 
+/** The leader exits, and no peer answers for 40 s. By then the chain has so many more blocks. */
+async function returnsAfter(host: GuardedHost, blocks: number, last?: 'has signed') {
+  const { node } = host
+  await leads(host)
+  if (last !== undefined) await node.append('barrier', 548)
+  for (const peer of node.peers) peer.answers = false
+  await host.stopGuard()
+  host.write('restarted')
+  // The guard counts a member's vote by its Raft port, which it asks only before the RPC opens.
+  expect(await host.verb('before')).toMatchObject({ code: 0 })
+  await host.startMember()
+  node.role = 'closed'
+  await host.watch()
+  for (const seconds of [10, 1, 29]) await host.later(seconds)
+  for (const peer of node.peers) peer.answers = true
+  host.log('starting follower operations\nsyncer started')
+  Object.assign(node, { role: 'follower', hasNewBlock: true, stored: last === undefined ? 547 : 548 })
+  await host.later(1)
+  for (let k = 0; k < blocks; k++) await node.takeBlock()
+  for (let k = 0; k < 3; k++) await host.later(1)
+}
+
 const clockQuestion = (seconds: number) =>
   `evha-at=${Math.floor(seconds / 10)
     .toString(16)
@@ -790,6 +812,36 @@ export const scenarios = {
       expectHeld(host, standing)
     },
   ),
+
+  lostMajority: scenario(
+    'a leader that has lost its majority wants the lead back, for its queue',
+    async (host) => {
+      await returnsAfter(host, 1)
+      expect(host.has('lib/guard/queued')).toBe(true)
+    },
+  ),
+
+  cutOffLeader: scenario('a leader that was only cut off leaves the lead where it is', async (host) => {
+    await returnsAfter(host, 30)
+    expect([host.has('lib/guard/queued'), host.has('run/guard/left-lead')]).toEqual([false, false])
+  }),
+
+  unstoredBlock: scenario(
+    'so does one whose queue has the transactions of a block in its log',
+    async (host) => {
+      await returnsAfter(host, 1, 'has signed')
+      expect(host.has('lib/guard/queued')).toBe(false)
+    },
+  ),
+
+  claimant: scenario('a leader gives the lead to a peer that wants it back', async (host) => {
+    await followsLive(host, 548)
+    await host.elect()
+    await host.rounds(1)
+    host.node.peers[1].admits = ({ from }) => from.id !== 'evha-queue'
+    for (let k = 0; k < 60 && !electionsStarted(host).includes(1); k++) await makesBlock(host, 1)
+    expect(electionsStarted(host)).toEqual([0, 1])
+  }),
 
   allClocksJump: scenario('a leader goes on when the clocks of its peers have jumped too', async (host) => {
     await leads(host)
