@@ -40,7 +40,12 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
   const isCluster = running.length > 1
   const onEach = (verb: string) =>
     Promise.all(away.map((host) => outputOnHost(hosts, host, `systemctl ${verb} ev-node`)))
-  const users = new Users(txUrl, 2 ** 18 / bytes, connectOn(hosts.dir, 'da', addressOf('da'), 9090), bytes)
+  // One relay has files for only some 3,000 connections.
+  const relays = [addressOf('da'), '127.0.0.1'] as const
+  let opened = 0
+  const via = () => connectOn(hosts.dir, 'da', relays[opened++ % 2 === 0 ? 0 : 1], 9090)()
+  const users = new Users(txUrl, 2 ** 18 / bytes, via, bytes)
+  const since = `--since=@${Math.floor(Date.now() / 1_000)}`
   let awayFromMs: number
   try {
     await sleep(3_000)
@@ -66,7 +71,12 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
   await isSealed()
   const { sent, refused, lost, twice, longestWaitMs } = await users.count([])
   const missed = users.missingAtMs.filter((atMs) => atMs >= awayFromMs).length
-  if (missed > 0 || twice > 0) process.exitCode = 1
+  if (missed > 0 || twice > 0) {
+    process.exitCode = 1
+    say(users.refusals.join('\n'))
+    for (const host of running)
+      say(await outputOnHost(hosts, host, `journalctl ${since} | grep -a evha: || :`))
+  }
   return [bytes, sent, missed, refused, lost, twice, longestWaitMs]
 }
 
