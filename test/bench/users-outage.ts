@@ -18,6 +18,11 @@ const noticedMs = 400
 const sizes = [64, 4, 256, 16, 1_024].map((kib) => kib * 2 ** 10)
 const say = (text: string) => process.stdout.write(`${text}\n`)
 
+async function tellGuards(hosts: Hosts, running: readonly string[], since = ''): Promise<void> {
+  for (const host of running)
+    say(await outputOnHost(hosts, host, `journalctl ${since} | grep -a evha: | tail -60`))
+}
+
 /** The node gives DA one blob at a time, so a backlog takes a while. */
 async function becomesFinal(hosts: Hosts, running: readonly string[]): Promise<void> {
   const head = await headOf(hosts, running)
@@ -31,6 +36,7 @@ async function becomesFinal(hosts: Hosts, running: readonly string[]): Promise<v
           'journalctl -u ev-node -o cat | grep -a -e submit -e rror | tail -40',
         ),
       )
+      await tellGuards(hosts, running)
       throw thrown
     })
   }
@@ -74,8 +80,7 @@ async function outage(hosts: Hosts, running: readonly string[], away: readonly s
   if (missed > 0 || twice > 0) {
     process.exitCode = 1
     say(users.refusals.join('\n'))
-    for (const host of running)
-      say(await outputOnHost(hosts, host, `journalctl ${since} | grep -a evha: || :`))
+    await tellGuards(hosts, running, since)
   }
   return [bytes, sent, missed, refused, lost, twice, longestWaitMs]
 }
