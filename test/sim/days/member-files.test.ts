@@ -1,0 +1,51 @@
+// A member has the same files, whichever procedure has made it.
+
+import { readFileSync } from 'node:fs'
+import { expect } from 'vitest'
+import { confirm, type Day, unit } from './day.ts'
+import { day } from './days.ts'
+
+const config = '/var/lib/ev-node/config/evnode.yaml'
+const unitFile = `/etc/systemd/system/${unit}`
+const fullNode = (k: number) => `/ip4/10.0.0.${k}/tcp/7676/p2p/12D3KooW${String(k).repeat(22)}`
+
+const read = (today: Day, k: number, path = config) => today.host(`node-${k}`).files.read(path) ?? ''
+
+function edit(today: Day, k: number, from: string | RegExp, to: string, path = config): void {
+  expect(read(today, k, path)).toMatch(from)
+  today.host(`node-${k}`).files.write(path, read(today, k, path).replace(from, to))
+}
+
+const filesOn = (today: Day, ...members: number[]) =>
+  members
+    .flatMap((k) => [config, unitFile].map((path) => `==> node-${k}: ${path}\n${read(today, k, path)}`))
+    .join('\n')
+
+/** Recorded before the procedures had one function for these files. A run at a gate verifies them byte for byte. */
+const recorded = (name: string) =>
+  readFileSync(new URL(`../../fixtures/member-files/${name}.txt`, import.meta.url), 'utf8')
+
+/** The sequencer has a comment, flags, a drop-in, a listener and a peer of its own; the runbook has another full node. */
+async function migrated(today: Day, ...members: number[]): Promise<void> {
+  edit(today, 1, 'peers: ""', `peers: ${fullNode(88)} # the explorer`)
+  edit(today, 1, /$/, 'instrumentation:\n  prometheus_listen_addr: 10.0.0.1:26660\n')
+  edit(today, 1, ' start ', ' start --evnode.da.block_time 3s --kv-endpoint 10.0.0.1:9090 ', unitFile)
+  today.sim.source.files.makeDirs(`${unitFile}.d`)
+  today.sim.source.files.write(`${unitFile}.d/10-limits.conf`, '[Service]\nLimitNOFILE=65536\n')
+  await today.runOnHost('node-1', `systemctl daemon-reload; systemctl restart ${unit}`)
+  await today.nextBlock()
+  today.names(...members)
+  today.set('p2p.fullNodes', [fullNode(99)])
+  await today.migrated()
+}
+
+day('a migration makes the recorded files', { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 4, 5)
+  expect(filesOn(today, 1, 4, 5)).toBe(recorded('migration'))
+})
+
+day('so does a bootstrap', { isBare: true }, async (today) => {
+  today.set('p2p.fullNodes', [fullNode(99)])
+  await today.expectExit(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
+  expect(filesOn(today, 1, 2, 3)).toBe(recorded('bootstrap'))
+})
