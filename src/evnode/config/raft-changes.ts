@@ -1,6 +1,7 @@
 import { isIP } from 'node:net'
 import { type EvhaError, usage } from '../../base/errors.ts'
 import { durationText } from './go-duration.ts'
+import { listenAddress, peerList } from './p2p-peers.ts'
 import type { ConfigChanges } from './text.ts'
 import type { Timing } from './timing.ts'
 
@@ -62,9 +63,8 @@ export function raftChanges(input: RaftChangesInput): ConfigChanges {
     ...timingSettings(timing),
     'raft.snapshot_threshold': 5000,
     'raft.trailing_logs': 18000,
-    'p2p.listen_address':
-      input.p2pListen ?? `/${protocolOf(self.address)}/${self.address}/tcp/${self.p2pPort}`,
-    'p2p.peers': joinedPeers(others, input.otherPeers ?? []),
+    'p2p.listen_address': input.p2pListen ?? listenAddress(self),
+    ...peerList(others, input.otherPeers ?? []),
     ...(input.da === undefined ? {} : { 'da.address': input.da.address, 'da.namespace': input.da.namespace }),
     ...(input.rpcAddress === undefined ? {} : { 'rpc.address': input.rpcAddress }),
     ...(input.signerPath === undefined ? {} : { 'signer.signer_path': absolute(input.signerPath) }),
@@ -138,27 +138,6 @@ export function timingSettings(timing: Timing): Readonly<Record<string, string>>
  */
 export function raftAddress({ address, raftPort }: Pick<Member, 'address' | 'raftPort'>): string {
   return isIP(address) === 6 ? `[${address}]:${raftPort}` : `${address}:${raftPort}`
-}
-
-/** A member's address for libp2p. */
-export function multiaddress({
-  address,
-  p2pPort,
-  peerId,
-}: Pick<Member, 'address' | 'p2pPort' | 'peerId'>): string {
-  return `/${protocolOf(address)}/${address}/tcp/${p2pPort}/p2p/${peerId}`
-}
-
-/** Joined without spaces, because the node does not trim these entries (node.md: P2P peers). */
-function joinedPeers(others: readonly Member[], outside: readonly string[]): string {
-  const ids = new Set(others.map(({ peerId }) => peerId))
-  const foreign = outside.filter((peer) => !ids.has(peer.split('/p2p/')[1] ?? ''))
-  return [...new Set([...others.map(multiaddress), ...foreign])].join(',')
-}
-
-function protocolOf(address: string): string {
-  const version = isIP(address)
-  return version === 0 ? 'dns' : `ip${version}`
 }
 
 function absolute(path: string): string {

@@ -3,7 +3,7 @@
 import { removeFullNode } from '../../evm/warm-up/end.ts'
 import { fullNodeOf, warmUpUnitPath } from '../../evm/warm-up/place.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
-import { multiaddress } from '../../evnode/config/raft-changes.ts'
+import { multiaddress } from '../../evnode/config/p2p-peers.ts'
 import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { readNodeKeyPublic } from '../../host/install-identity.ts'

@@ -1,4 +1,5 @@
 import type { FoundCluster } from '../../cluster/found.ts'
+import type { ClusterPeers } from '../../cluster/member/peers.ts'
 import type { MeshFact } from '../../evm/mesh/facts.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
 import type { GateEvidence, KeptEdits } from '../../step-kit/facts.ts'
@@ -20,7 +21,8 @@ export interface ReplaceFacts extends CopyFacts {
   check: FoundCluster &
     CopyFacts['check'] &
     Change & { readonly daAnswerMs?: number; readonly newDa?: Readonly<Record<string, boolean>> }
-  layNew: { readonly laid: readonly string[] }
+  /** `peers` is absent in older journals. Such a run keeps the files that it has prepared. */
+  layNew: { readonly laid: readonly string[]; readonly peers?: ClusterPeers }
   copyStore: { readonly bytes: number }
   stageMembers: { readonly stamp: string }
   weighReplace: GateEvidence & Notes

@@ -9,6 +9,7 @@ import { done, notYet, type Step } from '../../step-kit/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { hasMoved, moveMember } from './moved.ts'
 import { nextDir, switchFiles } from './next.ts'
+import { listPeers } from './peers.ts'
 import { hostsThat } from './switch/sides.ts'
 
 export const installMembers: Step<'layNew', ReplaceFacts> = {
@@ -38,7 +39,7 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
       else await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
       await installMember(context, context.source, host)
     })
-    return {}
+    return { peers: await listPeers(context) }
   },
   verify: async (context, measured) => {
     // A cluster that only shrinks has no new files by which the step could be judged.
@@ -51,7 +52,7 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
       const absent = paths.find((path) => !there.has(path))
       if (absent !== undefined) return notYet(`${spec.name}: ${absent} is not there yet`)
     }
-    return done({ laid: coming.map(({ spec }) => spec.name) })
+    return done({ ...measured, laid: coming.map(({ spec }) => spec.name) })
   },
   keepsJournal: 'first',
 }

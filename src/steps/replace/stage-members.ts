@@ -2,6 +2,7 @@ import { splitMember } from '../../base/host-port.ts'
 import { Secret } from '../../base/secret.ts'
 import { changedDa } from '../../chain/da/runbook-route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
+import { peersAgain } from '../../cluster/member/peers.ts'
 import { bootstrapAgain, stampOf } from '../../cluster/member/trial/smoke.ts'
 import type { TrialContext } from '../../cluster/member/trial/trial.ts'
 import { mergeConfig } from '../../evnode/config/config.ts'
@@ -105,7 +106,7 @@ export const stageListsAgain = (context: ReplaceContext): Promise<Record<string,
   })
 
 /**
- * Installs the live configuration with the new list and the runbook's DA, and once more for the trial, which has its own directory and perhaps
+ * Installs the live configuration with the new lists and the runbook's DA, and once more for the trial, which has its own directory and perhaps
  * its own list.
  */
 async function installNext(
@@ -118,8 +119,10 @@ async function installNext(
   const files = await readNodeFiles(context, host)
   const { unit, configText } = files
   const polls = fact(context, 'check').newDa?.[spec.name]
+  const peers = context.facts.layNew?.peers
   const list = {
     ...memberList({ nodeId: spec.name, members: raftMembers(context.runbook) }),
+    ...(peers === undefined ? {} : peersAgain(context, host, configText, peers)),
     // The host that leaves may have had the DA node.
     ...(polls === undefined ? {} : await changedDa(context, host, { files, polls })),
   }

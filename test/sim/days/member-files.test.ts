@@ -2,8 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { readConfig } from '../../../src/evnode/config/config.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
+import type { Parts } from './parts.ts'
 
 const config = '/var/lib/ev-node/config/evnode.yaml'
 const unitFile = `/etc/systemd/system/${unit}`
@@ -48,4 +50,48 @@ day('so does a bootstrap', { isBare: true }, async (today) => {
   today.set('p2p.fullNodes', [fullNode(99)])
   await today.expectExit(0, `bootstrap RUNBOOK ${confirm('bootstrap')}`)
   expect(filesOn(today, 1, 2, 3)).toBe(recorded('bootstrap'))
+})
+
+async function replaced(today: Day, leaver: number, members: number[], parts: Parts = {}): Promise<void> {
+  await today.runOnHost(`node-${leaver}`, `systemctl disable ${unit}; systemctl stop ${unit}`)
+  today.names(...members)
+  await today.expectExit(0, `replace RUNBOOK ${confirm('replace')}`, parts)
+}
+
+/** The last number of each address in `p2p.peers`, by member. */
+const peersOn = (today: Day, ...members: number[]) =>
+  members.map((k) =>
+    readConfig(read(today, k)).p2pPeers.map((peer) => Number(/\.(\d+)\/tcp/.exec(peer)?.[1])),
+  )
+
+day('two replacements leave the evnode.yaml of a migration', { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 2, 3)
+  await replaced(today, 3, [1, 2, 4])
+  await replaced(today, 2, [1, 4, 5])
+  for (const k of [1, 4, 5]) expect(recorded('migration')).toContain(read(today, k))
+})
+
+day("a replacement keeps a member's own peers and edits", { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 2, 3)
+  const besideLeaver = fullNode(77).replace('77/tcp/7676', '3/tcp/7677')
+  edit(today, 2, 'peers: /', `peers: ${fullNode(66)},/`)
+  edit(today, 2, ' # the explorer', `,${besideLeaver} # ours\nlog:\n  level: warn`)
+  await replaced(today, 3, [1, 2, 4])
+  expect(peersOn(today, 1, 2, 4)).toEqual([
+    [2, 4, 88, 99],
+    [1, 4, 66, 88, 99, 3],
+    [1, 2, 88, 99],
+  ])
+  expect(read(today, 2)).toContain(`${besideLeaver} # ours\nlog:\n  level: warn`)
+})
+
+day('members that come together list each other', { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 2, 3)
+  today.names(1, 2, 3, 4, 5)
+  await today.expectExit(0, `replace RUNBOOK ${confirm('replace')}`)
+  expect(peersOn(today, 1, 4, 5)).toEqual([
+    [2, 3, 4, 5, 88, 99],
+    [1, 2, 3, 5, 88, 99],
+    [1, 2, 3, 4, 88, 99],
+  ])
 })
