@@ -174,6 +174,7 @@ export const findingIds = [
   'other-run',
   'other-unit-starts-node',
   'others-connected',
+  'p2p-peers-outdated',
   'passphrase-missing',
   'paths-of-other-chain',
   'peers-differ',

@@ -24,6 +24,7 @@ import { compareChains, contradictedBy, readDaHeaders, type Store } from './chai
 import { clientFindings } from './clients.ts'
 import { inspectDaHeights, inspectDaStart } from './da.ts'
 import { withLimit } from './da-limits.ts'
+import { formerPeerFindings } from './former-peers.ts'
 import { raftMembersOf } from './membership.ts'
 import { inspectOutcomes, isBad } from './outcomes.ts'
 import { inspectSettings } from './settings.ts'
@@ -161,6 +162,7 @@ export async function inspectCluster(
         : Promise.all([
             portFindings(context),
             p2pLinkFindings(context, voting, (host) => configOf(host).p2pPort ?? defaultP2pPort),
+            formerPeerFindings(context, (host) => configOf(host).p2pPeers),
           ]).then((all) => all.flat()),
     ),
     measure("users' connections cannot be read", () =>

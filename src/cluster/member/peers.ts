@@ -1,11 +1,12 @@
 // Whom the members of a running cluster must list as P2P peers, and whom no longer.
 import { type ConfigChanges, defaultP2pPort, readConfig } from '../../evnode/config/config.ts'
-import { outsideOf, peerList } from '../../evnode/config/p2p-peers.ts'
+import { inPlaceOfMembers, outsideOf, peerIn, peerList } from '../../evnode/config/p2p-peers.ts'
 import type { Member } from '../../evnode/config/raft-changes.ts'
 import { readNodeKeyPublic } from '../../host/install-identity.ts'
+import { isOpen } from '../../host/links.ts'
 import { allMembers, peerIdsOf } from '../../host/members.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { onEach } from '../../step-kit/run-command.ts'
+import { onEach, orNull } from '../../step-kit/run-command.ts'
 import type { Host, NodesContext } from '../../step-kit/step.ts'
 
 /** Plain JSON, because it goes into the journal. */
@@ -37,4 +38,28 @@ export function peersAgain(
     members.filter(({ nodeId }) => nodeId !== spec.name),
     [...outsideOf(kept, members), ...runbook.p2p.fullNodes],
   )
+}
+
+/**
+ * What a replacement by an earlier release has left in these members' lists. No host has a record of former members, so
+ * an entry counts when it has a member's place and does not answer. `addresses`: those of all members.
+ */
+export async function formerPeers(
+  context: NodesContext,
+  hosts: readonly Host[],
+  listOn: (host: Host) => readonly string[],
+  addresses = context.runbook.nodes.map(({ address }) => address),
+): Promise<string[]> {
+  const silent = hosts.flatMap((host) => {
+    const others = addresses.toSpliced(addresses.indexOf(host.spec.address), 1)
+    return inPlaceOfMembers(listOn(host), others)
+      .filter((entry) => !context.runbook.p2p.fullNodes.includes(entry))
+      .map(async (entry) => {
+        const { address, p2pPort: port } = peerIn(entry)
+        return (await orNull(context, () => isOpen(context, host, { host: address, port }))) === false
+          ? [entry]
+          : []
+      })
+  })
+  return [...new Set((await Promise.all(silent)).flat())]
 }

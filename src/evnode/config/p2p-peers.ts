@@ -2,6 +2,8 @@
 import { isIP } from 'node:net'
 import type { ConfigChanges } from './text.ts'
 
+export const peersKey = 'p2p.peers'
+
 export interface Peer {
   readonly address: string
   readonly p2pPort: number
@@ -27,9 +29,19 @@ export const isAt = (entry: string, peer: Omit<Peer, 'peerId'>): boolean =>
 export function peerList(others: readonly Peer[], outside: readonly string[]): ConfigChanges {
   const known = others.filter(({ peerId }) => peerId !== '')
   const foreign = outside.filter((entry) => !known.some(({ peerId }) => peerId === peerIn(entry).peerId))
-  return { 'p2p.peers': [...new Set([...known.map(multiaddress), ...foreign])].join(',') }
+  return { [peersKey]: [...new Set([...known.map(multiaddress), ...foreign])].join(',') }
 }
 
 /** The entries that are not a member's. One at a member's port goes too, because it may name a node key that was lost. */
 export const outsideOf = (listed: readonly string[], members: readonly Peer[]): string[] =>
   listed.filter((entry) => !members.some((member) => member.peerId !== '' && isAt(entry, member)))
+
+/**
+ * The entries of a list that may be those of former members: it lacks one of the `others`, and has a stranger where evha
+ * writes members. `others` are addresses.
+ */
+export function inPlaceOfMembers(listed: readonly string[], others: readonly string[]): string[] {
+  const addresses = listed.map((entry) => peerIn(entry).address)
+  if (others.every((address) => addresses.includes(address))) return []
+  return listed.slice(0, others.length).filter((entry) => !others.includes(peerIn(entry).address))
+}

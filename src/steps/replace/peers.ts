@@ -1,6 +1,6 @@
 import { splitMember } from '../../base/host-port.ts'
 import { Secret } from '../../base/secret.ts'
-import { type ClusterPeers, peersAgain, readMembers } from '../../cluster/member/peers.ts'
+import { type ClusterPeers, formerPeers, peersAgain, readMembers } from '../../cluster/member/peers.ts'
 import { mergeConfig } from '../../evnode/config/config.ts'
 import { outsideOf, peerIn } from '../../evnode/config/p2p-peers.ts'
 import { readSecretFile } from '../../host/files/files.ts'
@@ -9,7 +9,7 @@ import { serviceUser } from '../../host/service-user.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { configPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
-import { fact } from '../../step-kit/step.ts'
+import { fact, type Host } from '../../step-kit/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
 /** Lists the new cluster on each host that comes. That needs every node key. The members that stay get it with the switch. */
@@ -21,10 +21,13 @@ export async function listPeers(context: ReplaceContext): Promise<ClusterPeers> 
   const { stays, leaves } = fact(context, 'check')
   const left = leaves.map((one) => splitMember(one)?.host ?? '')
   const stayers = members.filter(({ nodeId }) => stays.includes(nodeId))
-  const former = await onEach(staying, async (host) =>
-    firstAt(left, outsideOf((await configOn(context, host)).p2pPeers, stayers)),
-  )
-  const peers = { members, former: [...new Set(Object.values(former).flat())] }
+  const configs = await onEach(staying, (host) => configOn(context, host))
+  const listOn = ({ spec }: Host) => configs[spec.name]?.p2pPeers ?? []
+  const former = [
+    ...staying.flatMap((host) => firstAt(left, outsideOf(listOn(host), stayers))),
+    ...(await formerPeers(context, staying, listOn, [...stayers.map(({ address }) => address), ...left])),
+  ]
+  const peers = { members, former: [...new Set(former)] }
   await onEach(coming, async (host) => {
     const { spec } = host
     const present = `${await runOk(context, host, readSecretFile(configPath(spec)))}\n`

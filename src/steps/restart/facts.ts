@@ -1,4 +1,5 @@
 import type { FoundCluster } from '../../cluster/found.ts'
+import type { ClusterPeers } from '../../cluster/member/peers.ts'
 import type { ChosenImages } from '../../cluster/member/version/choose-images.ts'
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
@@ -63,6 +64,8 @@ export interface RestartFacts {
     readonly units?: readonly string[]
     /** Whether each node is to poll DA; absent in older journals. */
     readonly daPolls?: Readonly<Record<string, boolean>>
+    /** Present when former members are to leave each `p2p.peers`. */
+    readonly peers?: ClusterPeers
     /** The new files differ only in whether the nodes poll DA. */
     readonly isOnlyPolling?: true
     /** The guard has held each new build back on a throwaway cluster. Without this the live cluster tests the build. */

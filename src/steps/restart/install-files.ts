@@ -4,6 +4,7 @@ import { type DaContext, ownRoute } from '../../chain/da/route.ts'
 import { changedDa } from '../../chain/da/runbook-route.ts'
 import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { pointless } from '../../cluster/found.ts'
+import { type ClusterPeers, formerPeers, peersAgain, readMembers } from '../../cluster/member/peers.ts'
 import { type ChosenImages, chooseImages } from '../../cluster/member/version/choose-images.ts'
 import {
   again,
@@ -28,7 +29,7 @@ import { holdsContainer } from '../../host/container/contained.ts'
 import { remove } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { fileExists } from '../../host/files/swap.ts'
-import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
+import { configOn, type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
 import {
@@ -89,7 +90,9 @@ export const installFiles: Step<'layNew', RestartFacts> = {
         ? ["write the runbook's DA settings into a copy of evnode.yaml, where a node has different ones"]
         : []),
       ...((binary ?? image ?? config ?? passphraseFile ?? client) === undefined && !hasOwnDa
-        ? ['no new files, unless a node is to begin or to stop polling DA']
+        ? [
+            'no new files, unless a node is to begin or to stop polling DA, or lists a former member as its peer',
+          ]
         : []),
     ]
   },
@@ -101,13 +104,15 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const builds = isAsked ? await installBuilds(context, images) : {}
     const daPolls = await onEach(hosts, (host) => willPoll(context, host, builds[host.spec.name]))
     const da = await onEach(hosts, (host) => changedDa(context, host, { polls: daPolls[host.spec.name] }))
-    if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
+    const peers = await outdatedPeers(context, hosts)
+    const isOnlyDa = !isAsked && peers === undefined
+    if (isOnlyDa && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
     const isOnlyPolling =
-      !isAsked && Object.values(await onEach(hosts, (host) => changedDa(context, host))).every(isEmpty)
+      isOnlyDa && Object.values(await onEach(hosts, (host) => changedDa(context, host))).every(isEmpty)
     const units: string[] = []
     const diff = await onEach(hosts, async (host) => {
       if (!isAsked) await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
-      const settings = { ...config, ...da[host.spec.name] }
+      const settings = { ...config, ...da[host.spec.name], ...(await changedPeers(context, host, peers)) }
       if (isEmpty(settings)) return []
       const { lines, hasUnit } = await installConfig(context, host, settings)
       if (hasUnit) units.push(host.spec.name)
@@ -118,6 +123,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       isNew: true,
       diff,
       daPolls,
+      ...(peers === undefined ? {} : { peers }),
       ...(isOnlyPolling ? { isOnlyPolling } : {}),
       ...(units.length === 0 ? {} : { units }),
       ...((image ?? client?.image) === undefined ? {} : { images }),
@@ -140,6 +146,7 @@ export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<s
     const settings = {
       ...askedOf(context).config,
       ...(await changedDa(context, host, { polls: fact(context, 'layNew').daPolls?.[spec.name] })),
+      ...(await changedPeers(context, host, fact(context, 'layNew').peers)),
     }
     await runOk(context, host, remove('remove the staged evnode.yaml', [newConfig(spec).next]))
     if (!isEmpty(settings)) await installConfig(context, host, settings)
@@ -151,6 +158,24 @@ export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<s
   })
 
 const isEmpty = (settings: ConfigChanges) => Object.keys(settings).length === 0
+
+/** Only in a plain restart. It must have all members: once some lists are mended, the others no longer show who has left. */
+async function outdatedPeers(
+  context: StepContext,
+  hosts: readonly Host[],
+): Promise<ClusterPeers | undefined> {
+  if (Object.keys(askedOf(context)).length > 0) return undefined
+  const configs = await onEach(hosts, (host) => configOn(context, host))
+  const former = await formerPeers(context, hosts, ({ spec }) => configs[spec.name]?.p2pPeers ?? [])
+  return former.length === 0 ? undefined : { members: await readMembers(context, hosts), former }
+}
+
+const changedPeers = async (
+  context: StepContext,
+  host: Host,
+  peers?: ClusterPeers,
+): Promise<ConfigChanges> =>
+  peers === undefined ? {} : peersAgain(context, host, (await readNodeFiles(context, host)).configText, peers)
 
 /** Installs the new binary or image, and returns it by node. It comes first, because the DA address must fit the build. */
 async function installBuilds(

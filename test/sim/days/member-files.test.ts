@@ -95,3 +95,65 @@ day('members that come together list each other', { hosts: 5 }, async (today) =>
     [1, 2, 3, 4, 88, 99],
   ])
 })
+
+/** An earlier release has no `peers` in its journal, and gives a new member the source and the source's peers. */
+const asEarlierRelease = (today: Day, comer: number): Parts => ({
+  layNew: (real) => ({
+    apply: async (context) => {
+      await real.apply(context)
+      const [source] = readConfig(read(today, comer)).p2pPeers
+      const peers = [source, ...readConfig(read(today, 1)).p2pPeers]
+      edit(today, comer, /peers: \/\S+/, `peers: ${peers.join(',')}`)
+      return {}
+    },
+  }),
+})
+
+const outdated = async (today: Day) =>
+  (await today.check(0)).findings.filter(({ id }) => id === 'p2p-peers-outdated')
+
+day(
+  'check names the peers that an earlier release has left, and its cure works',
+  { hosts: 5 },
+  async (today) => {
+    await migrated(today, 1, 2, 3)
+    expect(await outdated(today)).toEqual([])
+    await replaced(today, 3, [1, 2, 4], asEarlierRelease(today, 4))
+    await replaced(today, 2, [1, 4, 5], asEarlierRelease(today, 5))
+    expect(peersOn(today, 1, 4)).toEqual([
+      [2, 3, 88, 99],
+      [1, 2, 3, 88, 99],
+    ])
+    const [{ evidence = '', cure = '' } = {}] = await outdated(today)
+    expect(evidence.match(/10\.0\.0\.\d+/g)).toEqual(['10.0.0.2', '10.0.0.3'])
+    const restart = /evha restart [^`]*/.exec(cure)?.[0] ?? expect.fail(cure)
+    await today.expectExit(0, `${restart} --node node-1 ${confirm('restart')}`)
+    expect((await today.expectExit(4, restart)).said).toContain('p2p.peers')
+    expect(await today.run(0, `resume ${confirm('restart')}`)).toMatchObject({ cure: { state: 'cured' } })
+    for (const k of [1, 4, 5]) expect(recorded('migration')).toContain(read(today, k))
+    expect(await outdated(today)).toEqual([])
+  },
+)
+
+day('so does the next replacement', { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 2, 3)
+  await replaced(today, 3, [1, 2, 4], asEarlierRelease(today, 4))
+  await replaced(today, 4, [1, 2, 5])
+  expect(peersOn(today, 1, 2, 5)).toEqual([
+    [2, 5, 88, 99],
+    [1, 5, 88, 99],
+    [1, 2, 88, 99],
+  ])
+})
+
+day('a peer that answers, or that the runbook names, is no former member', { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 2, 3)
+  const silent = fullNode(66)
+  edit(today, 2, /peers: \/[^,]+/, `peers: ${silent}`)
+  expect(await outdated(today)).toHaveLength(1)
+  today.set('p2p.fullNodes', [silent])
+  expect(await outdated(today)).toEqual([])
+  // In the simulation only a member's Raft port answers.
+  edit(today, 2, silent, silent.replace('66/tcp/7676', '2/tcp/5001'))
+  expect(await outdated(today)).toEqual([])
+})
