@@ -1,23 +1,16 @@
-import { dirname } from 'node:path'
 import { Secret } from '../../base/secret.ts'
 import { inheritedRoute, shouldPoll } from '../../chain/da/polling.ts'
 import { ownDaSettings, ownRoute } from '../../chain/da/route.ts'
-import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { type DaRoute, keepingSignerToken, routeSettings } from '../../evnode/config/da-route.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
-import { multiaddress } from '../../evnode/config/p2p-peers.ts'
-import { ownSettings, raftAddress } from '../../evnode/config/raft-changes.ts'
 import { fileNames, homeFiles } from '../../evnode/home.ts'
-import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
 import { binaryOn } from '../../host/binary.ts'
 import { digests, makeDirs, readDigests } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { installNodeKey, readNodeKeyPublic } from '../../host/install-identity.ts'
-import { raftMembers } from '../../host/members.ts'
+import { peerIdsOf } from '../../host/members.ts'
 import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
-import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import {
   configPath,
   genesisPath,
@@ -30,7 +23,7 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk, stuck } from '../../step-kit/run-command.ts'
 import type { Host, StepContext } from '../../step-kit/step.ts'
 import { sentMark } from '../keys/marks.ts'
-import { memberUnit } from './member-unit.ts'
+import { filesOf, modelOf, type Recipe } from './files-of.ts'
 
 type Context = StepContext<MemberFacts>
 
@@ -89,39 +82,19 @@ async function sendFrom(
   })
 }
 
+/** The recipe for a member like a good one, without its way to DA. The other hosts may be down, so only that one is asked. */
+export async function recipeFrom(
+  context: Context,
+  good: Host,
+  files: NodeFiles,
+): Promise<Omit<Recipe, 'da'>> {
+  const peerIds = peerIdsOf({ [good.spec.name]: await readNodeKeyPublic(context, good) })
+  return { model: modelOf(good.spec, files), runbook: context.runbook, peerIds }
+}
+
 /** The configuration of a good node with the member's own values. `had`: its earlier way to DA, if that is known. */
 export async function configFrom(context: Context, good: Host, member: Host, had?: DaRoute): Promise<string> {
-  const { spec } = member
-  const [files, key] = await Promise.all([readNodeFiles(context, good), readNodeKeyPublic(context, good)])
-  const { moved } = memberUnit(good, files.unit, spec)
-  const config = effectiveConfig(files)
-  const { p2pPeers, p2pPort = defaultP2pPort } = config
-  const ownPort = spec.p2pPort ?? p2pPort
-  const itself = { ...spec, nodeId: spec.name, peerId: '', p2pPort: ownPort }
-  const [listen = ''] = multiaddress(itself).split('/p2p/')
-  const peers = [
-    multiaddress({
-      address: good.spec.address,
-      p2pPort,
-      peerId: peerIdOfPublicKey(Buffer.from(key, 'base64')),
-    }),
-    ...p2pPeers.filter((peer) => !peer.startsWith(`${listen}/`)),
-  ]
-  const own = ownSettings({
-    nodeId: spec.name,
-    raftAddress: raftAddress(spec),
-    raftDir: spec.raftDir,
-    members: raftMembers(context.runbook),
-    p2pListen: listen,
-    p2pPeers: peers,
-    rpcAddress: rpcAddressOf(config, spec.rpc),
-    signerPath: dirname(signerPath(spec)),
-  })
-  const listeners = movedListeners(files.configText, {
-    source: good.spec.address,
-    own: spec.address,
-    described: spec.settings,
-  })
+  const files = await readNodeFiles(context, good)
   // A DA node that the runbook gives to the good node is not this member's.
   const kept = had === undefined || good.spec.da === undefined ? {} : had
   const da = keepingSignerToken(files, { ...routeSettings(kept), ...(await ownDaSettings(context, member)) })
@@ -133,5 +106,6 @@ export async function configFrom(context: Context, good: Host, member: Host, had
   const polls = await shouldPoll(context, member, route, await binaryOn(context, good, good.spec.binary))
   const daAddress = addressFor(route.daAddress, polls)
   const polling = polls || daAddress !== route.daAddress ? { [daAddressKey]: daAddress } : {}
-  return mergeConfig(files.configText, { ...moved, ...listeners, ...own, ...da, ...polling }).text
+  return filesOf(member.spec, { ...(await recipeFrom(context, good, files)), da: { ...da, ...polling } })
+    .config
 }

@@ -1,6 +1,6 @@
 import { keeperFile } from '../../chain/da/start-height.ts'
 import { installClient } from '../../evm/install/install.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { readConfig } from '../../evnode/config/config.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { isContained } from '../../host/container/contained.ts'
 import { readSecretFile } from '../../host/files/files.ts'
@@ -15,10 +15,10 @@ import { runOk } from '../../step-kit/run-command.ts'
 import type { Host, StepContext } from '../../step-kit/step.ts'
 import { fact } from '../../step-kit/step.ts'
 import { copyEnvironment, copyPassphrase } from './copy-environment.ts'
+import { filesOf, pollingIn } from './files-of.ts'
 import { installBase } from './install-base.ts'
 import { installContainer, makeContainer } from './install-container.ts'
-import { installFiles } from './install-files.ts'
-import { asInstalled, memberUnit } from './member-unit.ts'
+import { installFiles, recipeFrom } from './install-files.ts'
 
 type Context = StepContext<MemberFacts>
 
@@ -41,7 +41,9 @@ export async function installMember(context: Context, good: Host, host: Host): P
   await installFiles(scene, good, host)
   // A dry run has installed no file.
   const configText = context.dryRun ? '' : await runOk(context, host, readSecretFile(configPath(spec)))
-  const text = asInstalled(memberUnit(good, unit, spec, configText).text, spec, effectiveConfig(files))
+  // The host may have kept its evnode.yaml, and the unit must fit that one.
+  const da = pollingIn(readConfig(configText))
+  const text = filesOf(spec, { ...(await recipeFrom(context, good, files)), da }).unit
   await installInOrder(context, host, [
     keeperFile(spec),
     { path: unitPath(spec), text, mode: unitMode(text), owner: '' },

@@ -18,9 +18,9 @@ import { configPath, permitDropInPath, unitPath } from '../../host/systemd/unit-
 import { runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
 import { updateLauncher } from '../single/container.ts'
+import { asInstalled, memberUnit, pollingIn } from './files-of.ts'
 import { dropInFor } from './install-base.ts'
 import { configFrom } from './install-files.ts'
-import { asInstalled, memberUnit } from './member-unit.ts'
 
 /** What older files have taken from a member: `raft` is off, or its unit no longer asks for the `permit`. */
 export type ConfigDamage = 'raft' | 'permit'
@@ -58,7 +58,12 @@ export async function restoreConfig(
     ? null
     : await configFrom(context, good, member, own)
   await installInOrder(context, member, [keeperFile(spec)])
-  const unit = `${asInstalled(memberUnit(member, files.unit, spec, config ?? files.configText).text, spec, own)}\n${dropInFor(spec, 'raft').text}`
+  const { text } = memberUnit(
+    spec,
+    { address: spec.address, unit: files.unit },
+    pollingIn(readConfig(config ?? files.configText)),
+  )
+  const unit = `${asInstalled(text, spec, own)}\n${dropInFor(spec, 'raft').text}`
   await replaceFiles(context, member, files, { config, unit, keptAt })
 }
 
@@ -69,14 +74,14 @@ export async function leaveRaft(
   files: NodeFiles,
   { peers, keptAt }: { readonly peers: readonly string[]; readonly keptAt: string },
 ): Promise<void> {
-  const { text, moved } = memberUnit(member, files.unit, member.spec)
+  const { text, moved } = memberUnit(member.spec, { address: member.spec.address, unit: files.unit })
   const isInContainer = holdsContainer(files.unit)
   if (isInContainer) await updateLauncher(context, member)
   const unit = isInContainer ? text.replace(/^ExecStart=.+$/m, `$& ${withoutRaftWord}`) : text
   const { text: config } = mergeConfig(files.configText, {
     ...moved,
     ...forSingleSequencer(member.spec, files),
-    ...asSingle({ p2pPeers: peers }),
+    ...asSingle(peers),
   })
   await replaceFiles(context, member, files, { config, unit, keptAt })
 }

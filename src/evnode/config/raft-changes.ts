@@ -24,7 +24,8 @@ export interface RaftChangesInput {
    * (node.md: Raft directory).
    */
   readonly members: readonly Member[]
-  readonly timing: Timing
+  /** Of a new cluster. Without it the node keeps its timeouts and the size of its log, and peer ids may be unknown. */
+  readonly timing?: Timing
   /**
    * The live sequencer's values, the same for all; an absent namespace would become a random one
    * (node.md: DA namespace).
@@ -49,7 +50,9 @@ export interface RaftChangesInput {
  */
 export function raftChanges(input: RaftChangesInput): ConfigChanges {
   const { members, timing, raftDir } = input
-  const self = checkMembers(members, input.node)
+  if (timing !== undefined) checkMembers(members)
+  const self = members.find(({ nodeId }) => nodeId === input.node)
+  if (self === undefined) throw refused(`${input.node} is not among the members`)
   if (!raftDir.startsWith('/')) throw refused(`raft_dir ${raftDir} is not absolute`)
   const others = members.filter((member) => member !== self)
   return {
@@ -59,10 +62,12 @@ export function raftChanges(input: RaftChangesInput): ConfigChanges {
     'raft.raft_addr': raftAddress(self),
     'raft.raft_dir': raftDir,
     'raft.peers': others.map((member) => `${member.nodeId}@${raftAddress(member)}`).join(','),
-    'raft.snap_count': 3,
-    ...timingSettings(timing),
-    'raft.snapshot_threshold': 5000,
-    'raft.trailing_logs': 18000,
+    ...(timing && {
+      'raft.snap_count': 3,
+      ...timingSettings(timing),
+      'raft.snapshot_threshold': 5000,
+      'raft.trailing_logs': 18000,
+    }),
     'p2p.listen_address': input.p2pListen ?? listenAddress(self),
     ...peerList(others, input.otherPeers ?? []),
     ...(input.da === undefined ? {} : { 'da.address': input.da.address, 'da.namespace': input.da.namespace }),
@@ -71,31 +76,15 @@ export function raftChanges(input: RaftChangesInput): ConfigChanges {
   }
 }
 
-/** The member's own settings in a configuration that it copies from another member. */
-export interface OwnSettings {
-  readonly nodeId: string
-  readonly raftAddress: string
-  /** Absolute. */
-  readonly raftDir: string
-  /** All members, `id@host:port`. */
-  readonly members: readonly string[]
-  /** A multiaddress. */
-  readonly p2pListen: string
-  readonly p2pPeers: readonly string[]
-  readonly rpcAddress: string
-  /** Absolute directory of its key. */
-  readonly signerPath: string
-}
-
 /** The settings from which a node makes a new Raft directory: the list of members, and the place. */
 export const listKeys = ['raft.peers', 'raft.raft_dir'] as const
 
 /** The other members for one node's configuration, each as `id@host:port`. */
-export const memberList = ({ nodeId, members }: Pick<OwnSettings, 'nodeId' | 'members'>): ConfigChanges => ({
+export const memberList = (nodeId: string, members: readonly string[]): ConfigChanges => ({
   'raft.peers': members.filter((one) => !one.startsWith(`${nodeId}@`)).join(','),
 })
 
-export const raftDirAt = ({ raftDir }: Pick<OwnSettings, 'raftDir'>): ConfigChanges => ({
+export const raftDirAt = ({ raftDir }: Pick<RaftChangesInput, 'raftDir'>): ConfigChanges => ({
   'raft.raft_dir': raftDir,
 })
 
@@ -106,20 +95,9 @@ export const named = (nodeId: string): ConfigChanges => ({ 'raft.node_id': nodeI
 export const withoutRaft: ConfigChanges = { 'raft.enable': false }
 
 /** Makes a member the single sequencer. */
-export const asSingle = ({ p2pPeers }: Pick<OwnSettings, 'p2pPeers'>): ConfigChanges => ({
+export const asSingle = (p2pPeers: readonly string[]): ConfigChanges => ({
   ...withoutRaft,
   'p2p.peers': p2pPeers.join(','),
-})
-
-export const ownSettings = (own: OwnSettings): ConfigChanges => ({
-  'raft.node_id': own.nodeId,
-  'raft.raft_addr': own.raftAddress,
-  ...raftDirAt(own),
-  ...memberList(own),
-  'p2p.listen_address': own.p2pListen,
-  'p2p.peers': own.p2pPeers.join(','),
-  'rpc.address': own.rpcAddress,
-  'signer.signer_path': own.signerPath,
 })
 
 /** The four timeouts as the node's settings. */
@@ -145,7 +123,7 @@ function absolute(path: string): string {
   return path
 }
 
-function checkMembers(members: readonly Member[], node: string): Member {
+function checkMembers(members: readonly Member[]): void {
   for (const { nodeId, address, raftPort, p2pPort, peerId } of members) {
     if (!/^[^\s,@]+$/.test(nodeId)) throw refused(`${JSON.stringify(nodeId)} cannot be a node id`)
     if (!concrete(address)) {
@@ -172,9 +150,6 @@ function checkMembers(members: readonly Member[], node: string): Member {
     'peer id',
     members.map(({ peerId }) => peerId),
   )
-  const self = members.find(({ nodeId }) => nodeId === node)
-  if (self === undefined) throw refused(`${node} is not among the members`)
-  return self
 }
 
 /** False for every spelling of "all interfaces". */

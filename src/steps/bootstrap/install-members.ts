@@ -1,25 +1,22 @@
-import { dirname } from 'node:path'
 import { ownDaSettings } from '../../chain/da/route.ts'
 import { keeperFile } from '../../chain/da/start-height.ts'
 import { scrapeIntervalFor } from '../../check/full-blocks.ts'
 import { p2pPortOf } from '../../check/preflight/bare-host.ts'
 import { withDryRunKeys } from '../../cluster/member/dry-run-keys.ts'
-import { asInstalled } from '../../cluster/member/member-unit.ts'
+import { filesOf } from '../../cluster/member/files-of.ts'
 import { mergeConfig, readConfig, scrapeIntervalKey } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { durationText } from '../../evnode/config/go-duration.ts'
-import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { plainSettings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
-import { raftUnit } from '../../evnode/unit/raft.ts'
 import { parseUnit } from '../../evnode/unit/unit.ts'
 import { readSecretFile } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
 import { installGuard } from '../../host/guard/member-guard.ts'
 import { installNodeKey, readNodeKeyPublic } from '../../host/install-identity.ts'
-import { allMembers, peerIdsOf, timingIn } from '../../host/members.ts'
+import { peerIdsOf, timingIn } from '../../host/members.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
-import { configPath, permitDropInPath, signerPath, unitPath } from '../../host/systemd/unit-files.ts'
+import { configPath, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -82,12 +79,12 @@ async function plan(context: Context): Promise<Plan | null> {
   const written = context.dryRun ? '' : await runOk(context, source, readSecretFile(configPath(source.spec)))
   const peerIds = peerIdsOf(keys)
   const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
-  const members = allMembers(runbook, peerIds, p2pPortOf)
   const { blockTimeMs, execution, daPolls = [] } = fact(context, 'check')
   const ownDa = await onEach(nodes, (host) => ownDaSettings(context, host))
-  const filesOf = (spec: NodeSpec): InstalledFile[] => {
+  const filesOn = (spec: NodeSpec): InstalledFile[] => {
     const user = serviceUser(context, spec)
-    const { address: daAddress, namespace: daNamespace } = daOfNew(runbook)
+    const { address, namespace: daNamespace } = daOfNew(runbook)
+    const daAddress = addressFor(spec.da?.address ?? address, daPolls.includes(spec.name))
     const place = {
       binary: spec.binary,
       home: spec.home,
@@ -99,36 +96,32 @@ async function plan(context: Context): Promise<Plan | null> {
       daNamespace,
       ...clientFor(spec, execution),
     }
-    const changes = {
+    const { text: configText } = mergeConfig(`${written}\n`, {
       ...singleConfig(place, { ...plainSettings, blockTimeMs }),
       ...(execution === undefined
         ? {}
         : { [scrapeIntervalKey]: durationText(scrapeIntervalFor(blockTimeMs)) }),
-      ...raftChanges({
-        node: spec.name,
-        members,
-        timing,
-        raftDir: spec.raftDir,
-        signerPath: dirname(signerPath(spec)),
-        otherPeers: context.runbook.p2p.fullNodes,
-      }),
-      ...ownDa[spec.name],
-      [daAddressKey]: addressFor(spec.da?.address ?? daAddress, daPolls.includes(spec.name)),
+    })
+    const model = {
+      name: '',
+      address: spec.address,
+      unit: parseUnit(singleUnit(place, user)),
+      configText,
+      // After `apply` the source has a member's peers, and no node has another's P2P port.
+      config: { ...readConfig(configText), p2pPeers: [], p2pPort: undefined },
     }
-    const unit = raftUnit(parseUnit(singleUnit(place, user)), { home: spec.home, settings: changes })
+    // The model's unit has the flags of the node's own client already.
+    const { execution: _, ...own } = spec
+    const da = { ...ownDa[spec.name], [daAddressKey]: daAddress }
+    const { config, unit } = filesOf(own, { model, runbook, peerIds, founding: { timing }, da })
     return [
-      { path: configPath(spec), text: mergeConfig(`${written}\n`, changes).text, mode: 0o600, owner: user },
+      { path: configPath(spec), text: config, mode: 0o600, owner: user },
       keeperFile(spec),
-      {
-        path: unitPath(spec),
-        text: asInstalled(unit.text, spec, readConfig(written)),
-        mode: 0o644,
-        owner: '',
-      },
+      { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
     ]
   }
   return {
-    files: Object.fromEntries(nodes.map(({ spec }) => [spec.name, filesOf(spec)])),
+    files: Object.fromEntries(nodes.map(({ spec }) => [spec.name, filesOn(spec)])),
     peerIds,
     timing: timing.because,
   }

@@ -1,26 +1,20 @@
-import { dirname } from 'node:path'
 import { inheritedRoute } from '../../chain/da/polling.ts'
 import { ownDaSettings } from '../../chain/da/route.ts'
 import { keeperFile } from '../../chain/da/start-height.ts'
+import { filesOf, type MemberFiles, modelOf } from '../../cluster/member/files-of.ts'
 import { dropInFor } from '../../cluster/member/install-base.ts'
-import { asInstalled } from '../../cluster/member/member-unit.ts'
-import { type ConfigChanges, defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { addressFor, daAddressKey } from '../../evnode/config/da-polling.ts'
 import { keepingSignerToken } from '../../evnode/config/da-route.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
-import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
-import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
-import { isContained, withOwnLauncher, withoutContainer } from '../../host/container/contained.ts'
 import { deadManUnitPath, deadManUnitText } from '../../host/dead-man/place.ts'
 import type { InstalledFile } from '../../host/files/install-file.ts'
 import { readNodeKeyPublic } from '../../host/install-identity.ts'
-import { allMembers, peerIdsOf, timingIn } from '../../host/members.ts'
+import { peerIdsOf, timingIn } from '../../host/members.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { readSourceFiles, type SourceFiles, sha256 } from '../../host/source-files.ts'
-import { configPath, genesisPath, signerPath, staged, unitPath } from '../../host/systemd/unit-files.ts'
+import { configPath, genesisPath, staged, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach } from '../../step-kit/run-command.ts'
 import { fact, type Host } from '../../step-kit/step.ts'
@@ -69,13 +63,8 @@ export async function planFiles(
   const live = await readSourceFiles(context, source)
   const peerIds = peerIdsOf(keys)
   const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
-  const config = effectiveConfig(live)
-  const members = allMembers(
-    runbook,
-    peerIds,
-    (node) =>
-      (node.name === source.spec.name ? config.p2pPort : (node.p2pPort ?? config.p2pPort)) ?? defaultP2pPort,
-  )
+  const model = modelOf(source.spec, live)
+  const founding = { timing, da: { address: model.config.daAddress, namespace: model.config.daNamespace } }
   const files: Record<string, InstalledFile[]> = {}
   const diff: Record<string, readonly string[]> = {}
   const ownDa = await onEach(context.nodes, async (host) => ({
@@ -83,40 +72,9 @@ export async function planFiles(
     ...(await pollSettings(context, host, live)),
   }))
   for (const { spec } of context.nodes) {
-    const isSource = spec.name === source.spec.name
-    const address = { source: source.spec.address, own: spec.address, described: spec.settings }
-    const ofRaft = raftChanges({
-      node: spec.name,
-      members,
-      timing,
-      da: { address: config.daAddress, namespace: config.daNamespace },
-      raftDir: spec.raftDir,
-      signerPath: dirname(signerPath(spec)),
-      rpcAddress: rpcAddressOf(config, spec.rpc, isSource),
-      // The source keeps its P2P address, because full nodes outside the cluster list it.
-      ...(isSource ? { p2pListen: config.p2pListen } : {}),
-      otherPeers: [...config.p2pPeers, ...context.runbook.p2p.fullNodes],
-    })
-    const wanted = { ...ofRaft, ...ownDa[spec.name] }
-    const unit = raftUnit(live.unit, {
-      home: spec.home,
-      binary: spec.binary,
-      ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
-      ...(spec.user === undefined ? {} : { user: spec.user }),
-      address,
-      ...(spec.execution === undefined ? {} : { execution: spec.execution }),
-      settings: wanted,
-      ownDa: Object.keys(ownDa[spec.name] ?? {}),
-    })
-    const all = { ...unit.moved, ...movedListeners(live.configText, address), ...wanted }
-    const changed = Object.entries(all).filter(([key]) => !unit.stays.includes(key))
-    const merged = mergeConfig(live.configText, Object.fromEntries(changed))
-    diff[spec.name] = merged.diff
-    const text =
-      isSource || isContained(spec, live.unit)
-        ? withOwnLauncher(unit.text, spec)
-        : withoutContainer(unit.text)
-    files[spec.name] = filesFor(context, spec, isSource, merged.text, asInstalled(text, spec, config), live)
+    const made = filesOf(spec, { model, runbook, peerIds, founding, da: ownDa[spec.name] ?? {} })
+    diff[spec.name] = made.diff
+    files[spec.name] = filesFor(context, spec, made, live)
   }
   return { unit: live.unit, files, diff, timing: timing.because, peerIds }
 }
@@ -137,14 +95,12 @@ async function pollSettings(
 function filesFor(
   context: MigrationContext,
   spec: NodeSpec,
-  isSource: boolean,
-  config: string,
-  unit: string,
+  { config, unit }: MemberFiles,
   live: SourceFiles,
 ): InstalledFile[] {
   const owner = serviceUser(context, spec)
   const deadMan = { path: deadManUnitPath(spec), text: deadManUnitText(spec), mode: 0o644, owner: '' }
-  if (isSource) {
+  if (spec.name === context.source.spec.name) {
     const to = staged(spec)
     return [
       { path: to.config, text: config, mode: 0o600, owner },

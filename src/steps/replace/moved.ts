@@ -1,15 +1,10 @@
 // A member whose address has changed leaves and comes. Its host keeps its key, its identity and the tables of its store.
-import { dirname } from 'node:path'
 import { changes, script } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { changedDa } from '../../chain/da/runbook-route.ts'
 import { membersIn } from '../../check/rules/settings.ts'
+import { filesOf, modelOf } from '../../cluster/member/files-of.ts'
 import { installBase } from '../../cluster/member/install-base.ts'
-import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
-import { multiaddress } from '../../evnode/config/p2p-peers.ts'
-import { ownSettings, raftAddress } from '../../evnode/config/raft-changes.ts'
 import { takePermit } from '../../host/fence/permits.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { removeGuard } from '../../host/guard/member-guard.ts'
@@ -17,7 +12,7 @@ import { raftMembers } from '../../host/members.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
-import { configPath, signerPath } from '../../host/systemd/unit-files.ts'
+import { configPath } from '../../host/systemd/unit-files.ts'
 import { onEach, orNull, runOk } from '../../step-kit/run-command.ts'
 import { fact, type Host } from '../../step-kit/step.ts'
 import type { Change } from './facts.ts'
@@ -52,22 +47,17 @@ export async function moveMember(context: ReplaceContext, host: Host): Promise<v
   await runOk(context, host, reloadUnits())
   await installBase(context, host)
   const files = await readNodeFiles(context, host)
-  const config = effectiveConfig(files)
-  const p2pPort = spec.p2pPort ?? config.p2pPort ?? defaultP2pPort
-  const [p2pListen = ''] = multiaddress({ ...spec, p2pPort, peerId: '' }).split('/p2p/')
-  const own = ownSettings({
-    nodeId: spec.name,
-    raftAddress: raftAddress(spec),
-    raftDir: spec.raftDir,
-    members: raftMembers(context.runbook),
-    p2pListen: /^\/ip[46]\/(0\.0\.0\.0|::)\//.test(config.p2pListen) ? config.p2pListen : p2pListen,
-    p2pPeers: config.p2pPeers,
-    rpcAddress: rpcAddressOf(config, spec.rpc),
-    signerPath: dirname(signerPath(spec)),
+  // The model is the member at its old address, which the runbook no longer has.
+  const model = modelOf({ name: '', address: '' }, files)
+  const { p2pListen } = model.config
+  const { config } = filesOf(spec, {
+    model,
+    runbook: context.runbook,
+    peerIds: {},
+    da: await changedDa(context, host, { files }),
+    ...(/^\/ip[46]\/(0\.0\.0\.0|::)\//.test(p2pListen) ? { p2pListen } : {}),
   })
-  const listeners = movedListeners(files.configText, { source: '', own: spec.address })
-  const da = await changedDa(context, host, { files })
-  const text = new Secret(mergeConfig(files.configText, { ...listeners, ...own, ...da }).text)
+  const text = new Secret(config)
   const owner = serviceUser(context, spec)
   await installInOrder(context, host, [{ path: configPath(spec), text, mode: 0o600, owner }])
 }

@@ -121,7 +121,7 @@ async function installNext(
   const polls = fact(context, 'check').newDa?.[spec.name]
   const peers = context.facts.layNew?.peers
   const list = {
-    ...memberList({ nodeId: spec.name, members: raftMembers(context.runbook) }),
+    ...memberList(spec.name, raftMembers(context.runbook)),
     ...(peers === undefined ? {} : peersAgain(context, host, configText, peers)),
     // The host that leaves may have had the DA node.
     ...(polls === undefined ? {} : await changedDa(context, host, { files, polls })),
@@ -130,7 +130,7 @@ async function installNext(
   const moved = Object.entries(onTrial.moved).filter(([key]) => !onTrial.stays.includes(key))
   const trial = {
     ...Object.fromEntries(moved),
-    ...memberList({ nodeId, members: raftMembers(runbook) }),
+    ...memberList(nodeId, raftMembers(runbook)),
     ...raftDirAt(place),
     ...named(nodeId),
   }

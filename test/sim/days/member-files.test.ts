@@ -64,11 +64,18 @@ const peersOn = (today: Day, ...members: number[]) =>
     readConfig(read(today, k)).p2pPeers.map((peer) => Number(/\.(\d+)\/tcp/.exec(peer)?.[1])),
   )
 
-day('two replacements leave the evnode.yaml of a migration', { hosts: 5 }, async (today) => {
+day('two replacements leave the files of a migration', { hosts: 5 }, async (today) => {
   await migrated(today, 1, 2, 3)
   await replaced(today, 3, [1, 2, 4])
   await replaced(today, 2, [1, 4, 5])
-  for (const k of [1, 4, 5]) expect(recorded('migration')).toContain(read(today, k))
+  expect(filesOn(today, 1, 4, 5)).toBe(recorded('migration'))
+})
+
+day('so does the repair of a member that has lost them', { hosts: 5 }, async (today) => {
+  await migrated(today, 1, 4, 5)
+  await today.runOnHost('node-5', `systemctl stop ${unit}; rm ${config} ${unitFile}; systemctl daemon-reload`)
+  await today.expectExit(0, `repair RUNBOOK node-5 ${confirm('repair')}`)
+  expect(filesOn(today, 1, 4, 5)).toBe(recorded('migration'))
 })
 
 day("a replacement keeps a member's own peers and edits", { hosts: 5 }, async (today) => {
@@ -130,7 +137,7 @@ day(
     await today.expectExit(0, `${restart} --node node-1 ${confirm('restart')}`)
     expect((await today.expectExit(4, restart)).said).toContain('p2p.peers')
     expect(await today.run(0, `resume ${confirm('restart')}`)).toMatchObject({ cure: { state: 'cured' } })
-    for (const k of [1, 4, 5]) expect(recorded('migration')).toContain(read(today, k))
+    expect(filesOn(today, 1, 4, 5)).toBe(recorded('migration'))
     expect(await outdated(today)).toEqual([])
   },
 )
