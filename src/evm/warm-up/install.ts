@@ -1,7 +1,6 @@
-import { isIP } from 'node:net'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { multiaddress } from '../../evnode/config/p2p-peers.ts'
+import { listenAddress, multiaddress } from '../../evnode/config/p2p-peers.ts'
 import { withoutRaft } from '../../evnode/config/raft-changes.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
@@ -73,9 +72,6 @@ export async function planFullNodes(context: StepContext): Promise<readonly Full
     }
   })
 }
-
-export const listenAddress = (address: string, port: number) =>
-  `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${port}`
 
 /**
  * Installs the missing or different files of each full node. Its key is its own, because a copied key would give two nodes

@@ -11,11 +11,12 @@ export interface Peer {
   readonly peerId: string
 }
 
-export const listenAddress = ({ address, p2pPort }: Omit<Peer, 'peerId'>): string =>
+export const listenAddress = (address: string, p2pPort: number): string =>
   `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${p2pPort}`
 
 /** A node's address for libp2p. */
-export const multiaddress = (peer: Peer): string => `${listenAddress(peer)}/p2p/${peer.peerId}`
+export const multiaddress = (peer: Peer): string =>
+  `${listenAddress(peer.address, peer.p2pPort)}/p2p/${peer.peerId}`
 
 export function peerIn(entry: string): Peer {
   const [, , address = '', , port] = entry.split('/')

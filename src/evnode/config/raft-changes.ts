@@ -68,7 +68,7 @@ export function raftChanges(input: RaftChangesInput): ConfigChanges {
       'raft.snapshot_threshold': 5000,
       'raft.trailing_logs': 18000,
     }),
-    'p2p.listen_address': input.p2pListen ?? listenAddress(self),
+    'p2p.listen_address': input.p2pListen ?? listenAddress(self.address, self.p2pPort),
     ...peerList(others, input.otherPeers ?? []),
     ...(input.da === undefined ? {} : { 'da.address': input.da.address, 'da.namespace': input.da.namespace }),
     ...(input.rpcAddress === undefined ? {} : { 'rpc.address': input.rpcAddress }),
