@@ -15,6 +15,7 @@ import type { Binary } from '../host/binary.ts'
 import type { GuardStatus } from '../host/guard/guard-status.ts'
 import type { ChangedFiles, LostFile } from '../host/guard/lost-start-files.ts'
 import type { Unmeasured } from '../host/measured.ts'
+import type { TriedPlace } from '../host/places/places.ts'
 import type { HostResources } from '../host/resources.ts'
 import type { UnitState } from '../host/systemd/systemd.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
@@ -161,6 +162,8 @@ export interface NodeSnapshot extends NodeStanding {
   readonly unmounted: Measured<readonly Unmounted[]>
   readonly da: Measured<DaAnswers>
   readonly lostFiles: Measured<readonly LostFile[]>
+  /** Where its node, its client and its guard write. */
+  readonly places: Measured<readonly TriedPlace[]>
   /** Absent when `lostFiles` is unknown. */
   readonly changedFiles?: ChangedFiles
   /** What `tryGuardOnDa` says; '' for a member that does not vote. */

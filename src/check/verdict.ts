@@ -13,6 +13,7 @@ import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rul
 import { behindDisagreement, sameMembers, strangerFindings } from './rules/membership.ts'
 import { movesLead, outcomeRules, restoresFiles } from './rules/outcomes.ts'
 import { behindOversized, oversizedRules } from './rules/oversized.ts'
+import { placesCanBeWritten } from './rules/places.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
 import { settingsRules } from './rules/settings.ts'
 import { upkeepRules } from './rules/upkeep.ts'
@@ -51,6 +52,7 @@ const rules: readonly Rule[] = [
   membersAgree,
   namespacesRecorded,
   ...upkeepRules,
+  placesCanBeWritten,
   ...guardRules,
   ...clockRules,
   ofCluster("the members' ports", 'onlyWarns', ({ ports }) => known(ports)),

@@ -14,6 +14,7 @@ import { listPermitUsers } from '../../src/host/fence/own-paths.ts'
 import { pauseDa } from '../../src/host/guard/member-guard.ts'
 import { keepEarlierDigests } from '../../src/host/listing/earlier-digests.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/host/listing/snapshot.ts'
+import { tryPlaces } from '../../src/host/places/places.ts'
 import { surveyResources } from '../../src/host/resources.ts'
 import { listenerText } from '../../src/host/sockets.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached.ts'
@@ -81,6 +82,7 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
       inspectSurroundings(spec, []),
       findDockerOnly([]),
       measureSync(''),
+      tryPlaces('', []),
     ].map((command): [string, Model] => [textOf(command), () => ok()]),
     // No simulated host can filter the way to DA, so evha times its stop.
     [textOf(pauseDa(spec)), () => ({ code: 1, out: '' })],

@@ -27,6 +27,7 @@ import { withLimit } from './da-limits.ts'
 import { formerPeerFindings } from './former-peers.ts'
 import { raftMembersOf } from './membership.ts'
 import { inspectOutcomes, isBad } from './outcomes.ts'
+import { inspectPlaces } from './places.ts'
 import { inspectSettings } from './settings.ts'
 import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
 import { updateFindings } from './updates.ts'
@@ -99,6 +100,7 @@ export async function inspectCluster(
     raftMembers,
     unmounted,
     startFiles,
+    places,
     closedLinks,
     proposer,
     forced,
@@ -149,6 +151,11 @@ export async function inspectCluster(
       ),
     ),
     onReached((host) => measure('its start files cannot be read', () => compareStartFiles(context, host))),
+    onReached((host) =>
+      measure('a trial write in its directories has no result', () =>
+        inspectPlaces(context, host, voting[0] ?? host, known(of(settings, host)).execution),
+      ),
+    ),
     measure('the Raft ports cannot be tested', () => closedRaftLinks(context, reached)),
     measure('the proposer cannot be read', () => proposerOf(context, voting)),
     measure('forced inclusion cannot be inspected', async () =>
@@ -193,6 +200,7 @@ export async function inspectCluster(
       raftMembers: of(raftMembers, host),
       unmounted: of(unmounted, host),
       ...filesIn(of(startFiles, host)),
+      places: of(places, host),
       da: of(measuredDa, host),
       daStart: of(daStart, host),
       guardOnDa: of(guardOnDa, host),
