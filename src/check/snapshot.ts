@@ -115,6 +115,8 @@ export interface Chains {
 
 export interface Snapshot extends ChainSnapshot {
   readonly spending?: Spending
+  /** From earlier checks. */
+  readonly diskUse?: DiskUse
   readonly nodes: readonly NodeSnapshot[]
   readonly outcomes: Outcomes
   /** Absent unless the members' logs show such a block. */
@@ -213,7 +215,7 @@ export interface MemberSettings {
   readonly exposed: readonly Finding[]
 }
 
-/** What a member needs to keep running for months: its unit's restarts, its disk, its clock. */
+/** What a member needs to keep running for months: its unit's restarts, and its clock. */
 export interface Upkeep {
   /** `Restart=` of the unit. */
   readonly restart: string
@@ -227,14 +229,11 @@ export interface Upkeep {
    */
   readonly limitInterval: string
   readonly limitBurst: string
-  /** Bytes of the node's data on the disk, without holes. */
-  readonly dataBytes: number
-  readonly freeBytes: number
   /** Epoch ms by the host's clock. */
   readonly clockMs: number
   /** What firewalld allows only until its next reload. */
   readonly unsavedRules?: string
-  /** Why a number above is NaN. */
+  /** Why its clock is NaN. */
   readonly unmeasured?: readonly Unmeasured[]
 }
 
@@ -275,6 +274,9 @@ export interface DaHeights {
   })[]
 }
 
+/** The used bytes of each disk at earlier checks, the oldest first. */
+export type DiskUse = Readonly<Record<string, readonly { readonly atMs: number; readonly bytes: number }[]>>
+
 /** What a check leaves for the next one. */
 export interface LastCheck {
   /** Every member had the same blocks up to here, but for `differences`. */
@@ -285,4 +287,5 @@ export interface LastCheck {
   /** The limits of POSTs to DA, by `limitKey`. */
   readonly limits?: Readonly<Record<string, NonNullable<Limit>>> | undefined
   readonly spending?: Spending | undefined
+  readonly diskUse?: DiskUse | undefined
 }

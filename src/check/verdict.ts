@@ -1,6 +1,7 @@
 import { advice, andThen, evha, ifSo } from '../base/advice.ts'
 import { withoutHost } from '../base/errors.ts'
 import { blocks, everyNode, type Finding, notes, warns } from '../step-kit/finding.ts'
+import { diskUseAfter } from './disk-growth.ts'
 import { limitsAfter } from './kept-limits.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
@@ -13,7 +14,7 @@ import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rul
 import { behindDisagreement, sameMembers, strangerFindings } from './rules/membership.ts'
 import { movesLead, outcomeRules, restoresFiles } from './rules/outcomes.ts'
 import { behindOversized, oversizedRules } from './rules/oversized.ts'
-import { placesCanBeWritten } from './rules/places.ts'
+import { disksLast, placesCanBeWritten } from './rules/places.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
 import { settingsRules } from './rules/settings.ts'
 import { upkeepRules } from './rules/upkeep.ts'
@@ -53,6 +54,7 @@ const rules: readonly Rule[] = [
   namespacesRecorded,
   ...upkeepRules,
   placesCanBeWritten,
+  disksLast,
   ...guardRules,
   ...clockRules,
   ofCluster("the members' ports", 'onlyWarns', ({ ports }) => known(ports)),
@@ -229,7 +231,8 @@ export function lastCheckAfter(
     onDa,
     nodes = [],
     spending,
-  }: Pick<Snapshot, 'chains' | 'onDa'> & Partial<Pick<Snapshot, 'nodes' | 'spending'>>,
+    atMs = 0,
+  }: Pick<Snapshot, 'chains' | 'onDa'> & Partial<Pick<Snapshot, 'nodes' | 'spending' | 'atMs'>>,
   heights: readonly (number | null)[],
   before: LastCheck | undefined,
 ): LastCheck {
@@ -246,6 +249,7 @@ export function lastCheckAfter(
         : [...read.earlier, ...read.contradicted].sort((a, b) => a - b).slice(0, contradictionsKept),
     limits: limitsAfter(nodes, before),
     spending: spending ?? before?.spending,
+    diskUse: diskUseAfter(nodes, atMs, before?.diskUse),
   }
 }
 

@@ -34,6 +34,12 @@ const oldChain = {
   'nodes.2.log.produced': 864_001,
 }
 
+const disk = { device: '1', usedBytes: 9e9, freeBytes: 1e9, freeInodes: null }
+const tightDisk = on(2, { places: { value: [{ writer: 'node', dir: '/d', result: 'ok', disk }] } })
+const usedYesterday = (bytes: number) => ({
+  diskUse: { '127.0.0.12 /d': [{ atMs: snapshotWith().atMs - 86_400_000, bytes }] },
+})
+
 test('the recorded cluster is healthy', () => {
   expect(judged(snapshotWith())).toMatchObject({
     state: 'healthy',
@@ -208,8 +214,9 @@ test.each<[string, readonly Changes[], readonly string[]]>([
   ],
   ['a start limit', [on(2, { 'settings.upkeep.limitInterval': '10s' })], ['warns start-limit node-2']],
   ['seven restarts', [on(2, { 'settings.upkeep.restarts': 7 })], ['warns restarted-often node-2']],
-  ['a disk fills', [oldChain, on(2, { 'settings.upkeep.freeBytes': 50_000 })], ['warns disk-fills node-2']],
-  ['a young chain gives no forecast', [on(2, { 'settings.upkeep.freeBytes': 500 })], []],
+  ['a disk fills', [tightDisk, usedYesterday(1e9)], ['warns disk-fills node-2']],
+  ['a large store that is pruned does not', [oldChain, tightDisk, usedYesterday(9e9)], []],
+  ['a first check gives no forecast', [oldChain, tightDisk], []],
   [
     'an RPC on every address',
     [on(1, { 'settings.resources.listening': ['*:27577'] })],

@@ -123,8 +123,6 @@ Restart=${systemd.service(unit)?.setting('Restart') ?? 'no'}
 UnitFileState=${systemd.isEnabled(unit) ? 'enabled' : 'disabled'}
 NRestarts=${systemd.service(unit)?.restarts ?? 0}
 StartLimitIntervalUSec=0
-data=65536
-free=1000000000000
 `)
 
 const publicKeyIn = (text: string | null): string => /"pub_key"\s*:\s*"([^"]*)"/.exec(text ?? '')?.[1] ?? ''

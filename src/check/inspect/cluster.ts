@@ -192,6 +192,7 @@ export async function inspectCluster(
   const measuredDa = da.map((one) => ('value' in one ? { value: withSpending(one.value, spending) } : one))
   return {
     ...(spending === undefined ? {} : { spending }),
+    ...('unknown' in last || last.diskUse === undefined ? {} : { diskUse: last.diskUse }),
     ...newest.standing,
     ...compared,
     nodes: context.nodes.map((host) => ({

@@ -9,7 +9,6 @@ import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { polledAddress } from '../../evnode/config/da-polling.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
-import { homeFiles } from '../../evnode/home.ts'
 import { hasKeeper } from '../../evnode/unit/da-start.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
@@ -136,20 +135,16 @@ function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberSetti
 
 export const inspectUpkeep = (spec: NodeSpec) =>
   reads(
-    `inspect restarts, disk and clock of ${spec.unit}`,
+    `inspect restarts and clock of ${spec.unit}`,
     script(
-      `. measure.sh
-. now.sh
+      `. now.sh
 . firewall.sh
 echo "clock=$(now_ms 2>&1 | head -n 1)"
 systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
-echo "data=$(used --block-size=1 "$2")"
-echo "free=$(free_bytes "$2")"
 echo "unsaved=$(unsaved_rules)"`,
       spec.unit,
-      homeFiles(spec.home).data,
     ),
-    // A store of hundreds of GB has thousands of files.
+    // firewalld is slow to answer on a busy host.
     { timeoutMs: 60_000 },
   )
 
@@ -163,8 +158,6 @@ export function readUpkeep(text: string): Upkeep {
     restarts: Number(value('NRestarts')) || 0,
     limitInterval: value('StartLimitIntervalUSec'),
     limitBurst: value('StartLimitBurst'),
-    dataBytes: number('the size of its data', value('data')),
-    freeBytes: number('the free space for its data', value('free')),
     clockMs: number('its clock', value('clock')),
     unmeasured,
     ...(value('unsaved') === '' ? {} : { unsavedRules: value('unsaved') }),

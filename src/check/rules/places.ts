@@ -1,8 +1,10 @@
 // Whether a member can write where it must. A node that runs may need no new file for hours, and its next start needs several.
 import { sizeInWords } from '../../base/byte-words.ts'
+import { dayMs, duration } from '../../base/time-words.ts'
 import { type Place, type TriedPlace, type WriteError, writeErrors } from '../../host/places/places.ts'
 import { roomBytes } from '../../host/resources.ts'
-import { blocks, type Finding } from '../../step-kit/finding.ts'
+import { blocks, type Finding, warns } from '../../step-kit/finding.ts'
+import { growthOf } from '../disk-growth.ts'
 import { ifKnown, known } from '../measured.ts'
 import { roomFindings } from '../preflight/resource-findings.ts'
 import { cannotStartAgain } from './outcomes.ts'
@@ -88,3 +90,22 @@ function faultOf(name: string, { writer, dir, result, disk }: TriedPlace): Findi
     `df -P ${dir}`,
   )
 }
+
+/** evha warns this many days before a disk is full. */
+const roomDaysMin = 30
+
+export const disksLast = ofEachNode(
+  'how fast its disks fill',
+  'onlyWarns',
+  ({ spec, places }, _seat, { atMs, diskUse }) =>
+    growthOf(spec, known(places), atMs, diskUse).flatMap(({ dir, freeBytes, grownBytes, overMs }) => {
+      const leftMs = (freeBytes / grownBytes) * overMs
+      if (grownBytes <= 0 || leftMs >= roomDaysMin * dayMs) return []
+      return warns('disk-fills', spec.name, {
+        what: `the disk of ${dir} will be full about ${new Date(atMs + leftMs).toISOString().slice(0, 10)}`,
+        why: 'a node that cannot write stops; if that happens to a majority, the chain stops',
+        cure: 'give the disk more room',
+        evidence: `${sizeInWords(freeBytes)} are free, and it has filled by ${sizeInWords(grownBytes)} since a check ${duration(overMs)} ago`,
+      })
+    }),
+)

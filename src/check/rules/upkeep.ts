@@ -1,7 +1,5 @@
 import { advice, andThen, evha } from '../../base/advice.ts'
-import { sizeInWords } from '../../base/byte-words.ts'
 import { sh } from '../../base/command.ts'
-import { dayMs } from '../../base/time-words.ts'
 import { damageInWords } from '../../cluster/member/own-config.ts'
 import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
 import { installMemberFence, memberFenceFiles } from '../../host/fence/member-fence.ts'
@@ -14,20 +12,11 @@ import { blocks, type Finding, type Fix, notes, warns } from '../../step-kit/fin
 import { ifKnown, known } from '../measured.ts'
 import { isProposer } from '../preflight/live-chain.ts'
 import { keyFindings, roomFindings, unkeptClock } from '../preflight/resource-findings.ts'
-import type { MemberSettings, Upkeep } from '../snapshot.ts'
+import type { MemberSettings } from '../snapshot.ts'
 import { ofEachNode, type Rule } from './rule.ts'
 
-/** evha warns this many days before a disk is full. */
-const roomDaysMin = 30
 /** More restarts by systemd than this are no accident. */
 const restartsMax = 3
-
-/** The age of a chain, by its blocks. */
-interface Pace {
-  readonly head: number
-  readonly blockTimeMs: number
-  readonly nowMs: number
-}
 
 /** What may harm one member later, regardless of the others. */
 export const upkeepRules: readonly Rule[] = [
@@ -50,15 +39,10 @@ export const upkeepRules: readonly Rule[] = [
       ...unsavedFindings(own.spec.name, own.upkeep.unsavedRules),
     ]
   }),
-  ofEachNode('its disks and its clock', 'canBlock', ({ settings }, _seat, { pace, atMs }, { head }) => {
+  ofEachNode('its disks and its clock', 'canBlock', ({ settings }) => {
     const { spec, resources, upkeep } = known(settings)
     return [
-      ...unmeasuredFindings(spec.name, upkeep.unmeasured).map(
-        (one): Finding =>
-          // Only a wrong clock would block.
-          Number.isNaN(upkeep.clockMs) ? one : { ...one, level: 'warns' },
-      ),
-      ...diskFindings(spec.name, upkeep, { head, blockTimeMs: pace.blockTimeMs, nowMs: atMs }),
+      ...unmeasuredFindings(spec.name, upkeep.unmeasured),
       ...roomFindings(spec, resources),
       ...unkeptClock(spec, resources),
     ]
@@ -193,24 +177,6 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
       }),
     )
   return found
-}
-
-/** Predicts from the bytes per block so far; a chain younger than a day is no basis for that. */
-function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace): Finding[] {
-  const ageDays = (pace.head * pace.blockTimeMs) / dayMs
-  if (ageDays < 1 || dataBytes === 0) return []
-  const bytesPerDay = dataBytes / ageDays
-  const days = freeBytes / bytesPerDay
-  if (!(days < roomDaysMin)) return []
-  const full = new Date(pace.nowMs + days * dayMs).toISOString().slice(0, 10)
-  return [
-    warns('disk-fills', name, {
-      what: `its disk will be full about ${full}`,
-      why: 'a node that cannot write stops; if that happens to a majority, the chain stops',
-      cure: 'give the disk more room',
-      evidence: `${sizeInWords(freeBytes)} are free, the data has grown by ${sizeInWords(Math.round(bytesPerDay))} a day`,
-    }),
-  ]
 }
 
 function openRpc({ spec, config, resources }: MemberSettings): Finding[] {

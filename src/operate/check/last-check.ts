@@ -26,6 +26,7 @@ const schema = z.object({
       overMs: z.number(),
     })
     .optional(),
+  diskUse: z.record(z.string(), z.array(z.object({ atMs: z.number(), bytes: z.number() }))).optional(),
 })
 
 const pathOf = (stateDir: string, chain: string) =>
