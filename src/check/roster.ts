@@ -1,6 +1,7 @@
 // Who is in the cluster, who leads, and whether blocks come. Every word of evha about that comes from here.
 import { quorumOf } from '../base/quorum.ts'
 import { highestHead, isIn } from '../cluster/members.ts'
+import type { UnitState } from '../host/systemd/systemd.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import type { LogSummary, NodeStanding, Standing, Status } from './snapshot.ts'
@@ -121,8 +122,7 @@ function absenceOf(node: NodeStanding, head: number, hasRisen: boolean): Absence
   if (reason === 'noRaft' && height !== null) return 'alone'
   const { refuses = null, crashes = 0 } = ifKnown(node.log) ?? {}
   if (refuses !== null && (height ?? 0) < refuses.height) return 'refuses'
-  if (reason === 'unitNotRunning')
-    return unit.sub === 'auto-restart' || (unit.active === 'failed' && crashes > 0) ? 'restarts' : 'stopped'
+  if (reason === 'unitNotRunning') return isBetweenStarts(unit, crashes) ? 'restarts' : 'stopped'
   const later = known(node.later)
   const log = ifKnown(node.log)
   if (!later.hasStayedUp || (unit.restarts > 0 && log !== undefined && isLooping(log))) return 'restarts'
@@ -133,6 +133,13 @@ function absenceOf(node: NodeStanding, head: number, hasRisen: boolean): Absence
   known(node.log)
   known(node.isCutOff)
   return null
+}
+
+/** A loop passes through many states, and spends most of its time in the commands before a start: the guard waits there. */
+function isBetweenStarts({ active, sub, result, restarts }: UnitState, crashes: number): boolean {
+  if (active === 'failed') return crashes > 0
+  if (sub === 'auto-restart') return true
+  return restarts > 0 && (active === 'activating' || (active === 'deactivating' && result !== 'success'))
 }
 
 /** On a chain without a new block a member this far behind has stopped; a nearer one lacks the leader's last commit. */

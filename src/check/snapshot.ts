@@ -10,6 +10,7 @@ import type { ConfigDamage } from '../cluster/member/own-config.ts'
 import type { Reason } from '../cluster/members.ts'
 import type { NodeConfig } from '../evnode/config/config.ts'
 import type { MeasuredLink } from '../evnode/config/timing.ts'
+import type { RefusedStart } from '../evnode/log/ending.ts'
 import type { RefusedBlock } from '../evnode/log/state-seen.ts'
 import type { Binary } from '../host/binary.ts'
 import type { GuardStatus } from '../host/guard/guard-status.ts'
@@ -73,8 +74,10 @@ export interface LogSummary {
   readonly refuses: RefusedBlock | null
   /** The last error that ended it, unless it has worked since; else ''. */
   readonly error: string
-  /** Without such an error: how its last process has failed, by its last output and by systemd. */
+  /** How its last process has failed, by its last output and by systemd, unless that process logged the error. */
   readonly ending?: string
+  /** Its last start has ended before the node ran. */
+  readonly refusedStart?: RefusedStart
   /** The last block that its present process has made; 0 without one. */
   readonly produced: number
   /** The first such block; absent when the log does not reach back to its election. */

@@ -171,12 +171,20 @@ function withCauses(
   const has = (host: string, ids: readonly Finding['id'][]) =>
     findings.some((one) => one.host === host && ids.includes(one.id))
   return findings.flatMap((one) => {
+    if (hostCauses.includes(one.id)) return [withAbsence(one, findings)]
     if (!absences.includes(one.id)) return [one]
     if (has(one.host, hostCauses) || fenced.includes(one.host)) return []
     if (voting.length >= quorum || !has(one.host, ['raft-off'])) return [one]
     const cure = advice`do not start it, because Raft is switched off in its files. Bring the other nodes back, ${andThen(evha('repair', { node: one.host }))}; if they are lost: ${ifSo(evha('recover'))}`
     return [{ ...one, id: 'member-waits' as const, cure }]
   })
+}
+
+/** The member's last words stay in sight, because they may tell of a second fault. */
+function withAbsence(cause: Finding, findings: readonly Finding[]): Finding {
+  const absence = findings.find(({ id, host }) => host === cause.host && absences.includes(id))
+  if (absence === undefined) return cause
+  return { ...cause, evidence: `${cause.evidence}. The member is out: ${absence.evidence}` }
 }
 
 /** What does harm first, then what makes other fixes fail, then the members, and last what only follows from those. */

@@ -62,13 +62,14 @@ import { decodeDataBlob, decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
 import { cosmosProblem, readGenesis } from '../../src/evnode/genesis.ts'
 import { objectOr } from '../../src/evnode/json.ts'
-import { endingIn, failureIn } from '../../src/evnode/log/ending.ts'
+import { endingIn, failureIn, refusedStartIn, sinceFailedStart } from '../../src/evnode/log/ending.ts'
 import {
   explainError,
   isDiskFull,
   lacksResources,
   lacksTxSigner,
   memberNeverIn,
+  outlastsRepair,
   storeIsBroken,
   storeIsForked,
   storeIsOther,
@@ -405,6 +406,9 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['lastWordsIn', lastWordsIn, log],
   ['failureIn', failureIn, 'ev-node.service: Main process exited, code=killed, status=9/KILL'],
   ['endingIn', endingIn, log],
+  ['sinceFailedStart', sinceFailedStart, log],
+  ['refusedStartIn', refusedStartIn, 'Starting a\nno\na.service: Control process exited, code=exited'],
+  ['outlastsRepair', outlastsRepair, 'failed to load node config: no'],
   ['lacksTxSigner', lacksTxSigner, 'query DA signer account'],
   ['defaultsIn', defaultsIn, '  --evnode.a.b duration   a wait (default 1s)'],
   ['isDefault', (text) => isDefault(text, '1s'), '1000ms'],

@@ -4,7 +4,7 @@ import { hasDaError } from '../../chain/da/stalls.ts'
 import { heightOf } from '../../chain/head.ts'
 import { highestHead, isIn, type MemberStatus, probeTwice, probeWithin } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
-import { endingIn } from '../../evnode/log/ending.ts'
+import { endingIn, refusedStartIn, sinceFailedStart } from '../../evnode/log/ending.ts'
 import { type LogEvent, lastFatalError, readLog } from '../../evnode/log/logs.ts'
 import { refusedBlock } from '../../evnode/log/state-seen.ts'
 import { linesOfUnit } from '../../host/systemd/log.ts'
@@ -143,8 +143,13 @@ export const logOf = async (
 
 export function summaryOfText(log: string): LogSummary {
   const summary = summaryOf(readLog(log))
-  const ending = summary.error === '' ? endingIn(log) : ''
-  return ending === '' ? summary : { ...summary, ending }
+  const hasOwnError = summary.error !== '' && lastFatalError(readLog(sinceFailedStart(log))) !== ''
+  const [ending, refusedStart] = [hasOwnError ? '' : endingIn(log), refusedStartIn(log)]
+  return {
+    ...summary,
+    ...(ending === '' ? {} : { ending }),
+    ...(refusedStart === null ? {} : { refusedStart }),
+  }
 }
 
 /** Each process logs the start of its Raft, unless it ends before. */

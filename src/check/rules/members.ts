@@ -1,7 +1,6 @@
 import { type Advice, advice, andThen, evha, ifSo, onHost, textOf, wait } from '../../base/advice.ts'
 import { duration } from '../../base/time-words.ts'
 import { explainStatus, highestHead, lowestInTime } from '../../cluster/members.ts'
-import { explainError, lacksResources, lacksTxSigner } from '../../evnode/log/errors.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step-kit/finding.ts'
 import { known, NotChecked } from '../measured.ts'
 import { closedLinkFindings } from '../preflight/links.ts'
@@ -9,6 +8,7 @@ import { unmountedFindings } from '../preflight/mounts.ts'
 import { producingIn } from '../producing.ts'
 import type { Roster, Seat } from '../roster.ts'
 import type { ChainSnapshot } from '../snapshot.ts'
+import { lastWordsOf } from './last-words.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
 const computeAgain = advice`${evha('recover')}; it computes the application's state again`
@@ -98,18 +98,18 @@ function returning(seat: Seat, roster: Roster, { atMs }: ChainSnapshot): Finding
   }
 }
 
+const isOut = 'this member is down or does not vote'
+
 function absence(seat: Seat, roster: Roster): Finding {
   const { spec, is, status, log, height } = seat
   const { name, unit } = spec
   const repair = repairOf(name, roster)
   const why = withoutIt(roster)
-  const out = (
-    id: Finding['id'],
-    cure: Advice,
-    evidence: string,
-    what = 'this member is down or does not vote',
-  ) => blocks(id, name, { what, why, cure, evidence })
+  const out = (id: Finding['id'], cure: Advice, evidence: string, what = isOut) =>
+    blocks(id, name, { what, why, cure, evidence })
   const seen = status === undefined ? '' : explainStatus({ ...status, host: { spec } }, 'check')
+  const { quoted, error, ownCure } = lastWordsOf(seat, repair)
+  const withWords = (evidence: string) => (quoted === '' ? evidence : `${evidence}; ${quoted}`)
   switch (is) {
     case 'alone':
       return blocks('signs-alone', name, {
@@ -138,34 +138,35 @@ function absence(seat: Seat, roster: Roster): Finding {
       )
     }
     case 'restarts': {
-      const error = explainError(log?.error || log?.ending || '', spec)
-      const said = log?.error
-        ? `the node logged: ${log.error}`
-        : (log?.ending ?? `it logged no error, and systemd says: ${status?.unit?.result}`)
+      const said = quoted || `it logged no error, and systemd says: ${status?.unit?.result}`
       const alone = advice`on ${name}: ${error?.cure ?? readLog(unit)}. If no majority can start any more: ${ifSo(evha('recover'))}`
+      const cure = ownCure ?? repair ?? alone
       const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times; ${said}`
-      if (error === undefined) return out('member-restarts', repair ?? alone, evidence)
-      const what = `the node exits at every start: ${error.cause}`
-      if (lacksResources(said) || lacksTxSigner(said))
-        return out('member-restarts', advice`on ${name}: ${error.cure}`, evidence, what)
-      const finding = out('member-restarts', repair ?? alone, evidence, what)
-      return repair === null
-        ? finding
-        : { ...finding, why: `${why}. To fix this error: ${textOf(error.cure)}` }
+      if (error === undefined)
+        return out('member-restarts', cure, evidence, `${isOut}, and evha knows no cause`)
+      const finding = out('member-restarts', cure, evidence, `the node exits at every start: ${error.cause}`)
+      return cure === repair
+        ? { ...finding, why: `${why}. To fix this error: ${textOf(error.cure)}` }
+        : finding
     }
     case 'stopped':
-      return out('member-stopped', repair ?? onHost(name, `systemctl start ${unit}`), seen)
+      return out(
+        'member-stopped',
+        ownCure ?? repair ?? onHost(name, `systemctl start ${unit}`),
+        withWords(seen),
+      )
     case 'stuck':
       return out(
         'member-stuck',
         repair ?? `find out why, on ${name}: ${readLog(unit)}`,
-        `its head stays at ${height}; the chain is at ${roster.head}`,
+        withWords(`its head stays at ${height}; the chain is at ${roster.head}`),
       )
     default: {
-      const evidence =
+      const evidence = withWords(
         is === 'cutOff'
           ? explainStatus({ unit: status?.unit ?? null, height, reason: is, host: { spec } }, 'check')
-          : seen
+          : seen,
+      )
       if (repair !== null) return out('member-silent', repair, evidence)
       // The RPC of a member stays closed while there is no leader.
       if (causesAmong(seat, roster).length > 0)

@@ -16,11 +16,17 @@ interface Named {
 }
 
 type Cure = Advice | ((node: Named) => Advice)
-type Entry = readonly [pattern: RegExp, error: KnownError, cureOn: (node: Named) => Advice]
+type Entry = readonly [pattern: RegExp, error: KnownError, cureOn: (node: Named) => Advice, isByHand?: true]
 
 function entry(pattern: RegExp, cause: string, cure: Cure, prevented = true): Entry {
   const cureOn = typeof cure === 'function' ? cure : () => cure
   return [pattern, { cause, cure: cureOn({ name: 'NODE', unit: 'UNIT' }), prevented }, cureOn]
+}
+
+/** An error of the node's settings or its host. A repair gives it a new store and Raft log, and changes neither. */
+function byHand(...given: Parameters<typeof entry>): Entry {
+  const [pattern, error, cureOn] = entry(...given)
+  return [pattern, error, cureOn, true]
 }
 
 const neverIn = /bootstrap only works on new clusters/
@@ -94,32 +100,32 @@ export const concernsClient = /execution|payload|forkchoice|reorg|StateRoot|clos
 /** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
 export const knownErrors: readonly Entry[] = [
   // First, because the node wraps this cause in many other errors.
-  entry(
+  byHand(
     diskFull,
     'the disk is full',
     advice`make room on the disk that \`df -h\` shows as full, then restart the node; ${cited('check')} says whether its store is damaged`,
     false,
   ),
-  entry(
+  byHand(
     asksSignerAccount,
     'the consensus endpoint of da.tx_signer does not answer, or does not know the account',
     'bring the endpoint at da.tx_signer.grpc_address back, check its token, and send funds to a new account; the node then starts by itself',
     false,
   ),
-  entry(
+  byHand(
     ofKeyring,
     'the keyring of da.tx_signer does not open',
     "copy the keyring and its passphrase from another member, for the node's user; the node then starts by itself",
     false,
   ),
-  entry(
+  byHand(
     outOfMemory,
     'the node has too little memory',
     ({ unit }) =>
       `see what limits it: \`free -m\`, and \`systemctl show ${unit} -p MemoryMax -p LimitAS -p LimitDATA\`; give it more, then restart the node`,
     false,
   ),
-  entry(
+  byHand(
     overLimit,
     'the node may open no more files, or start no more threads',
     'raise LimitNOFILE=, LimitNPROC= or TasksMax= in its unit, then restart the node',
@@ -138,68 +144,68 @@ export const knownErrors: readonly Entry[] = [
     ({ name }) =>
       advice`${cited('repair', { node: name })} restores it; then put the new unit and evnode.yaml into your configuration management`,
   ),
-  entry(
+  byHand(
     /local bind address is not advertisable/,
     'raft.raft_addr is a wildcard (0.0.0.0, [::] or only a port), but the node also advertises this address to the others',
     "set raft.raft_addr to the host's own address and the Raft port",
   ),
-  entry(
+  byHand(
     /raft address is required/,
     'raft.enable is true and raft.raft_addr is empty',
     "set raft.raft_addr to the host's own address and the Raft port",
   ),
-  entry(
+  byHand(
     /node ID is required/,
     'raft.enable is true and raft.node_id is empty',
     'set raft.node_id to the name that the other members have for this node in raft.peers',
   ),
-  entry(
+  byHand(
     /election timeout \(.*\) must be >= heartbeat timeout/,
     'raft.election_timeout is below raft.heartbeat_timeout',
     'set the election timeout to twice the heartbeat timeout',
   ),
-  entry(
+  byHand(
     /duplicate peers found in config/,
     'raft.peers lists this node itself, with another spelling of its address',
     'take the node itself out of its raft.peers',
   ),
-  entry(
+  byHand(
     /found duplicate address in configuration/,
     'two members have one Raft address',
     'give every member its own address and port in raft.peers of all nodes',
   ),
-  entry(
+  byHand(
     /expecting nodeID@address for peer/,
     'an entry of raft.peers has no node id',
     'write each entry as NODE_ID@HOST:PORT',
   ),
-  entry(
+  byHand(
     /LeaderLeaseTimeout .* cannot be larger than heartbeat timeout/,
     'raft.leader_lease_timeout is above raft.heartbeat_timeout',
     'set the lease to half of the heartbeat timeout',
   ),
-  entry(
+  byHand(
     /catchup_timeout evnode\.raft\.enable\]|catchup timeout and Raft consensus are mutually exclusive/,
     'node.catchup_timeout and Raft exclude each other, even if one of the flags only switches it off',
     'take catchup_timeout out of the command line and set it to 0s in evnode.yaml',
   ),
-  entry(
+  byHand(
     /promotable mode cannot be combined with Raft/,
     'node.promotable and Raft exclude each other',
     'set node.promotable to false',
   ),
-  entry(
+  byHand(
     /unknown flag: --evnode\.signer\.passphrase$/,
     'the flag for an inline passphrase was removed',
     'write the passphrase into a file that only the service user can read, and give --evnode.signer.passphrase_file in place of the old flag',
   ),
-  entry(
+  byHand(
     /unknown flag: --evm\.jwt-secret$/,
     'the flag for an inline JWT secret was removed',
     'give --evm.jwt-secret-file with the path of the file',
     false,
   ),
-  entry(
+  byHand(
     /JWT secret file must be provided/,
     'the node cannot talk to its execution client without the JWT file',
     'give --evm.jwt-secret-file with the path of the file',
@@ -285,18 +291,18 @@ export const knownErrors: readonly Entry[] = [
     "read the log of this host's execution client and start it; then the node continues by itself",
     false,
   ),
-  entry(
+  byHand(
     /KMS returned unexpected key ID/,
     'signer.kms names the key by an alias or a short id, and the KMS answers with its ARN',
     'write the full ARN of the key',
     false,
   ),
-  entry(
+  byHand(
     /unknown flag: /,
     'this binary does not know that flag',
     'give this node the binary of the others, or take the flag out. Keep every flag of Raft: without Raft a member signs alone',
   ),
-  entry(
+  byHand(
     /raft config must be used in sequencer setup only/,
     'raft.enable is true on a node that is not a sequencer',
     'set node.aggregator to true',
@@ -321,7 +327,7 @@ export const knownErrors: readonly Entry[] = [
     'the passphrase file is missing',
     "copy the sequencer's passphrase there, readable only for the service user",
   ),
-  entry(
+  byHand(
     /passphrase file must be provided/,
     'the command line names no passphrase file, and evnode.yaml has no key for it',
     'give --evnode.signer.passphrase_file',
@@ -336,12 +342,12 @@ export const knownErrors: readonly Entry[] = [
     "the node's home has no genesis.json",
     "copy the sequencer's genesis.json, and give --home as an absolute path",
   ),
-  entry(
+  byHand(
     /DA address is required/,
     'the node gets no DA address: da.address is missing, or an environment variable named DA hides the whole section',
     'set da.address in evnode.yaml, take an empty --evnode.da.address out of the command line, and take DA out of the environment of the unit',
   ),
-  entry(
+  byHand(
     /bindFlags failed: no such flag/,
     'an environment variable has the name of a setting (DB_PATH, CLEAR_CACHE, or one with dots)',
     'take it out of Environment= and of the environment files of the unit',
@@ -399,7 +405,7 @@ export const knownErrors: readonly Entry[] = [
     'the chain expects another signer',
     "copy the sequencer's signer.json to this node: its pub_key gives the chain's next proposer address",
   ),
-  entry(
+  byHand(
     /cannot assign requested address/,
     "the interface does not have the node's listen address: the link is down, or the address is wrong",
     'bring the link up, or give the node an address that `ip address` shows; the service needs StartLimitIntervalSec=0 to come back by itself',
@@ -445,6 +451,13 @@ export const knownErrors: readonly Entry[] = [
     'give the file that the error names, and its directories, to the user of the service',
     false,
   ),
+  // A file that is no YAML any more is damaged, and not wrong.
+  byHand(
+    /failed to (load|validate) node config(?!.* yaml: )|invalid argument ".*" for "--/,
+    'the node refuses one of its settings',
+    "correct the setting that the error names, in evnode.yaml or in the unit's flags",
+    false,
+  ),
   entry(
     /GetNetInfo RPC: unavailable/,
     'the node does not run, or has no leader yet and keeps its RPC closed',
@@ -457,9 +470,13 @@ export const knownErrors: readonly Entry[] = [
   ),
 ]
 
+const entryOf = (line: string) => knownErrors.find(([pattern]) => pattern.test(line.trim()))
+
+/** The node would end with this error after a repair too. */
+export const outlastsRepair = (line: string): boolean => entryOf(line)?.[3] === true
+
 /** The meaning of a line of a node's output; undefined when it is unknown. */
 export function explainError(line: string, node?: Named): KnownError | undefined {
-  const text = line.trim()
-  const [, known, cureOn] = knownErrors.find(([pattern]) => pattern.test(text)) ?? []
+  const [, known, cureOn] = entryOf(line) ?? []
   return known && node && cureOn ? { ...known, cure: cureOn(node) } : known
 }
