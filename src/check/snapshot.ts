@@ -200,6 +200,8 @@ export interface MemberSettings {
   /** Its process runs, and its guard does not. */
   readonly isGuardStopped: boolean
   readonly guard: GuardStatus
+  /** The last words of a guard that has failed. */
+  readonly guardEnding?: string
   /** The sha256 of each build that a guard has held back in a trial. */
   readonly provedBuilds: readonly string[]
   /** Its unit keeps a DA start height. */
@@ -236,6 +238,8 @@ export interface Upkeep {
   readonly clockMs: number
   /** What firewalld allows only until its next reload. */
   readonly unsavedRules?: string
+  /** Its guard cannot filter, and refuses every start of the node. */
+  readonly lacksIptables?: true
   /** Why its clock is NaN. */
   readonly unmeasured?: readonly Unmeasured[]
 }

@@ -1,5 +1,11 @@
 // What check concludes from the notes of the members' guards.
+import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { inspectUpkeep, readUpkeep } from '../../src/check/inspect/settings.ts'
+import { guardEndingOn } from '../../src/host/guard/guard-status.ts'
+import type { CommonContext } from '../../src/step-kit/step.ts'
+import { locally, nodeIn, scratch } from '../host/locally.ts'
+import { recording } from '../remote/recording.ts'
 import { type Changes, foundWith, is, judged, noBlock, on, snapshotWith } from './snapshot.ts'
 
 const dropIn = '/etc/systemd/system/ev-node.service.d/94-evha-guard.conf'
@@ -56,5 +62,52 @@ test('a restored cluster is told how far DA is ahead, and what to type', () => {
     id: 'chain-gone-back',
     what: expect.stringContaining('DA is 35 blocks ahead'),
     cure: expect.stringMatching(/^evha recover RUNBOOK/),
+  })
+})
+
+test.each([
+  ['runs', notes(1, { silentMs: 21_000 })],
+  ['is out', is(1, 'crashing')],
+])('a missing iptables is named when the member %s', (_, state) => {
+  const changes = [state, on(1, { 'settings.upkeep.lacksIptables': true })]
+  expect(foundWith(...changes)).toEqual(['blocks guard-stopped node-1'])
+  expect(judged(snapshotWith(...changes)).cause).toMatchObject({
+    what: expect.stringContaining('has no iptables'),
+    cure: expect.stringMatching(/^evha check RUNBOOK --fix.*--reinstall iptables/),
+  })
+})
+
+test('the host says whether it has iptables, in either form', () => {
+  const dir = scratch()
+  const lacks = () => {
+    const command = inspectUpkeep(nodeIn(dir))
+    const [shell, flag, text = '', ...args] = command.argv
+    // This machine may have iptables where the script looks last.
+    const here = `PATH=${dir}; ${text.replace(':/usr/sbin:/sbin', '')}`
+    return readUpkeep(locally({ ...command, argv: [shell, flag ?? '', here, ...args] }).stdout).lacksIptables
+  }
+  const install = (name: string) => writeFileSync(`${dir}/${name}`, '#!/bin/sh\n', { mode: 0o755 })
+  install('systemctl')
+  expect(lacks()).toBe(true)
+  install('iptables-legacy')
+  expect(lacks()).toBeUndefined()
+})
+
+test('a guard that fails at each start is quoted, and one that runs is not', async () => {
+  const journal = [
+    'Starting evha-guard-ev-node.service...',
+    'evha: iptables cannot match strings on this host',
+    'evha-guard-ev-node.service: Control process exited, code=exited, status=1/FAILURE',
+  ].join('\n')
+  const endingIn = (state: string) => {
+    const remote = recording('node-1', ({ argv }) => ({ stdout: argv[0] === 'systemctl' ? state : journal }))
+    return guardEndingOn({ run: '' } as CommonContext, { spec: nodeIn('/x'), remote })
+  }
+  expect(await endingIn('ActiveState=active\nResult=success\nNRestarts=3')).toBe('')
+  const guardEnding = await endingIn('ActiveState=activating\nResult=success\nNRestarts=3')
+  const failing = on(1, { 'settings.guardEnding': guardEnding })
+  expect(judged(snapshotWith(notes(1, { silentMs: 21_000 }), failing)).cause).toMatchObject({
+    what: 'its guard keeps failing',
+    evidence: expect.stringContaining('cannot match strings'),
   })
 })

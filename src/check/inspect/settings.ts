@@ -16,7 +16,7 @@ import { inspectBinary, readBinary } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { containerFindings } from '../../host/container/container-findings.ts'
 import { memberFenceFiles, recordedOn } from '../../host/fence/member-fence.ts'
-import { guardStatusOn } from '../../host/guard/guard-status.ts'
+import { guardEndingOn, guardSilenceMaxMs, guardStatusOn } from '../../host/guard/guard-status.ts'
 import { guardDrift, isGuardStopped } from '../../host/guard/member-guard.ts'
 import { provedOn } from '../../host/guard/proved-builds.ts'
 import { measurements } from '../../host/measured.ts'
@@ -26,7 +26,7 @@ import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type Finding, warns } from '../../step-kit/finding.ts'
-import { runOk } from '../../step-kit/run-command.ts'
+import { orNull, runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { type Measured, measure } from '../measured.ts'
 import { writableEnvironment } from '../preflight/as-member/writable-environment.ts'
@@ -92,6 +92,8 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     writableEnvironment(context, host, files.unit),
     carriedFindings(context, host, files),
   ])
+  const isIdle = isStopped || (guard.silentMs ?? 0) > guardSilenceMaxMs
+  const guardEnding = isIdle ? await orNull(context, () => guardEndingOn(context, host)) : null
   return {
     spec,
     config,
@@ -107,6 +109,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guardDrift: drift,
     isGuardStopped: isStopped,
     guard,
+    ...(guardEnding ? { guardEnding } : {}),
     provedBuilds,
     hasKeeper: hasKeeper(files.unitText),
     following,
@@ -135,13 +138,15 @@ function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberSetti
 
 export const inspectUpkeep = (spec: NodeSpec) =>
   reads(
-    `inspect restarts and clock of ${spec.unit}`,
+    `inspect restarts, clock and firewall of ${spec.unit}`,
     script(
       `. now.sh
 . firewall.sh
 echo "clock=$(now_ms 2>&1 | head -n 1)"
 systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
-echo "unsaved=$(unsaved_rules)"`,
+echo "unsaved=$(unsaved_rules)"
+PATH=$PATH:/usr/sbin:/sbin
+command -v iptables >/dev/null || command -v iptables-legacy >/dev/null || echo iptables=missing`,
       spec.unit,
     ),
     // firewalld is slow to answer on a busy host.
@@ -160,6 +165,7 @@ export function readUpkeep(text: string): Upkeep {
     limitBurst: value('StartLimitBurst'),
     clockMs: number('its clock', value('clock')),
     unmeasured,
+    ...(value('iptables') === 'missing' ? { lacksIptables: true } : {}),
     ...(value('unsaved') === '' ? {} : { unsavedRules: value('unsaved') }),
   }
 }

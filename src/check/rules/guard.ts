@@ -17,7 +17,7 @@ import {
   whereIdle,
 } from '../../step-kit/finding.ts'
 import { ifKnown, known } from '../measured.ts'
-import type { MemberSettings } from '../snapshot.ts'
+import type { MemberSettings, Snapshot } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
 const withoutGuard =
@@ -44,7 +44,11 @@ export const guardRules: readonly Rule[] = [
     const own = known(settings)
     return [
       ...guardFindings(own),
-      ...(is === 'in' ? [...stoppedGuard(own), ...frozenGuard(own)] : []),
+      ...(cannotFilter(own)
+        ? [withoutIptables(own)]
+        : is === 'in'
+          ? [...stoppedGuard(own), ...frozenGuard(own)]
+          : []),
       ...leak(own, is === 'in'),
       ...spentBudget(own),
       ...(produces === true ? [] : doubts(own)),
@@ -140,8 +144,30 @@ function revival(spec: NodeSpec, start: Command['argv']): Fix {
   }
 }
 
+const cannotFilter = ({ spec, upkeep, guardDrift }: MemberSettings) =>
+  upkeep.lacksIptables === true && guardDrift !== guardFiles(spec).dropIn
+
+/** The members whose guard refuses every start, whatever a repair does. */
+export const withoutFilter = ({ nodes }: Snapshot): string[] =>
+  nodes.flatMap(({ spec, settings }) =>
+    'value' in settings && cannotFilter(settings.value) ? spec.name : [],
+  )
+
+function withoutIptables({ spec }: MemberSettings): Finding {
+  const finding = blocks('guard-stopped', spec.name, {
+    what: 'its host has no iptables, so its guard cannot work',
+    why: 'this member cannot become a leader that signs, and its guard refuses each start of its node',
+    cure: advice`${evha('check', { fix: true })}; it installs the package. If only the package's programs are gone, first ${onHost(spec.name, 'apt-get install --reinstall iptables')}, or dnf reinstall iptables-nft`,
+    evidence: "neither iptables nor iptables-legacy is in root's PATH, /usr/sbin or /sbin",
+  })
+  return { ...finding, fix: revival(spec, restartUnit(guardFiles(spec).guard).argv) }
+}
+
+const withEnding = (seen: string, ending: string | undefined) =>
+  ending === undefined ? seen : `${seen}; ${ending}`
+
 /** A member without the guard's drop-in signs without a guard, and has its own finding. */
-function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
+function stoppedGuard({ spec, guardDrift, isGuardStopped, guardEnding }: MemberSettings): Finding[] {
   const { guard, dropIn } = guardFiles(spec)
   if (!isGuardStopped || guardDrift === dropIn) return []
   return [
@@ -150,21 +176,27 @@ function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Fin
         what: 'its guard does not run',
         why: withoutGuard,
         cure: onHost(spec.name, `systemctl start ${guard}`),
-        evidence: `${spec.unit} is active, and ${guard} is not`,
+        evidence: withEnding(`${spec.unit} is active, and ${guard} is not`, guardEnding),
       }),
       fix: revival(spec, startUnit(guard).argv),
     },
   ]
 }
 
-function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
+function frozenGuard({
+  spec,
+  guard: { silentMs },
+  guardDrift,
+  isGuardStopped,
+  guardEnding,
+}: MemberSettings): Finding[] {
   if (isGuardStopped || guardDrift !== null || silentMs === null || silentMs <= guardSilenceMaxMs) return []
   const { guard } = guardFiles(spec)
   const finding = blocks('guard-frozen', spec.name, {
-    what: 'its guard hangs',
+    what: guardEnding === undefined ? 'its guard hangs' : 'its guard keeps failing',
     why: withoutGuard,
     cure: evha('check', { fix: true }),
-    evidence: `the guard was last active ${duration(silentMs)} ago`,
+    evidence: withEnding(`the guard was last active ${duration(silentMs)} ago`, guardEnding),
   })
   return [{ ...finding, fix: revival(spec, restartUnit(guard).argv) }]
 }

@@ -1,7 +1,10 @@
 import { reads, script } from '../../base/command.ts'
+import { endingIn, refusedStartIn } from '../../evnode/log/ending.ts'
 import { runOk } from '../../step-kit/run-command.ts'
 import type { CommonContext, Host } from '../../step-kit/step.ts'
 import { labelledLines } from '../labelled-lines.ts'
+import { lastLogOf } from '../systemd/systemd.ts'
+import { unitStateOn } from '../systemd/unit-state.ts'
 import { guardFiles } from './member-guard.ts'
 
 /** What a guard has noted in its files (docs/dev/files-on-hosts.md). */
@@ -109,6 +112,18 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     clockWait: leftMs > 0 ? { untilMs, leftMs } : undefined,
     repeated: Number.isNaN(repeated.agoMs) ? null : repeated,
   }
+}
+
+/** The last words of a guard whose unit has failed; '' for one that runs, or that somebody has stopped. */
+export async function guardEndingOn(context: CommonContext, host: Host): Promise<string> {
+  const { guard } = guardFiles(host.spec)
+  const { active, result, restarts } = await unitStateOn(context, host, guard)
+  if (result === 'success' && !(active === 'activating' && restarts > 0)) return ''
+  const log = await runOk(context, host, lastLogOf(guard, 50))
+  const refused = refusedStartIn(log)
+  return refused === null
+    ? endingIn(log)
+    : [...(refused.output ?? []), `systemd says: ${refused.systemd}`].join('; ')
 }
 
 /** The guard tries to compare its running member with DA. Returns `ok`, or what it lacks; '' without a guard that can try. */
