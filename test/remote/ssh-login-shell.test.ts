@@ -37,3 +37,23 @@ test('evha does not wait for a login shell that never answers', async () => {
     message: expect.stringContaining('does not answer'),
   })
 })
+
+test.each([
+  [
+    'WARNING: Your password has expired.\nPassword change required but no TTY available.\n',
+    /the password of \S+ has expired/,
+    /^log in at a terminal.*: ssh (?!.*true)/,
+  ],
+  [
+    'Your account has expired; please contact your system administrator.\n',
+    /account .* expired/,
+    /chage -E -1/,
+  ],
+])('a login that says %j has no wrong shell', async (stderr, message, hint) => {
+  const { remote } = await host({ shell: '/bin/false', noise: { stderr } }, withoutSudoAnswer)
+  await expect(remote.run(echo)).rejects.toMatchObject({
+    kind: 'refused',
+    message: expect.stringMatching(message),
+    hint: expect.stringMatching(hint),
+  })
+})

@@ -11,12 +11,14 @@ function loginOf(target: SshTarget): string {
   return `${target.user}@${target.host}:${target.port}`
 }
 
-function trial(target: SshTarget): string {
-  if (target.own?.isNeeded === true) return quoteAll(['ssh', ...target.own.words, 'true'])
+const trial = (target: SshTarget) => `${sshTo(target)} true`
+
+function sshTo(target: SshTarget): string {
+  if (target.own?.isNeeded === true) return quoteAll(['ssh', ...target.own.words])
   const [key = '', ...others] = target.identityFiles ?? []
   // ssh finds the usual keys by itself, but not the one that only the runbook names.
   const named = isAbsolute(key) && others.length === 0 ? `-i ${quote(key)} ` : ''
-  return `ssh ${named}-p ${target.port} ${target.user}@${target.host} true`
+  return `ssh ${named}-p ${target.port} ${target.user}@${target.host}`
 }
 
 /** There was no connection, so nothing happened on the host. */
@@ -72,8 +74,24 @@ export function loginRefused(target: SshTarget, tried: readonly LoginAttempt[], 
   return refused(target, why, hint, cause)
 }
 
+/** sshd and sudo run no command then, even for a login by key. */
+function expiredLogin(target: SshTarget, said: string): EvhaError | undefined {
+  const { user } = target
+  if (/account has expired/i.test(said))
+    return refused(target, `the account ${user} has expired`, `on the host, as root: chage -E -1 ${user}`)
+  if (!/password (has|is) expired|password change required|required to change your password/i.test(said))
+    return undefined
+  return refused(
+    target,
+    `the password of ${user} has expired, so the host runs no command for that login`,
+    `log in at a terminal, and set a new one: ${sshTo(target)}`,
+  )
+}
+
 /** sudo did not run the command, or the login shell did not. */
 export function commandRefused(target: SshTarget, asRoot: boolean, said: string): EvhaError {
+  const expired = expiredLogin(target, said)
+  if (expired !== undefined) return asRoot ? new SudoRefusal(expired) : expired
   const words = said.trim().split('\n').slice(-1)[0] ?? ''
   const quoted = words === '' ? 'no reason given' : words
   return asRoot
