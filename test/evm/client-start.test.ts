@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { clientStart, clientStartedMs, startFindings } from '../../src/evm/client-start.ts'
 import { clientProcess, findClients, publishedPort } from '../../src/host/client/process.ts'
 import { blocks, shown } from '../../src/step-kit/finding.ts'
 import { poolRows } from '../../src/steps/migrate/gates/join-pools.ts'
-import { locally } from '../host/locally.ts'
+import { locally, scratch } from '../host/locally.ts'
 
 /** Starts a sleeping process with a client's command line. */
 function client(...args: string[]): void {
@@ -78,6 +79,25 @@ test("a client's start is that of its process", () => {
   expect(clientStartedMs(stdout, at(61005))).toBeGreaterThan(beforeMs - 100)
   expect(clientStartedMs(stdout, at(61005))).toBeLessThan(Date.now() + 10_000)
   expect(clientStartedMs(stdout, at(61006))).toBeNull()
+})
+
+test('a container that Docker does not describe in time is unknown, and not absent', () => {
+  client('--authrpc.port', '61007')
+  const bin = scratch()
+  const shim = (name: string, text: string) =>
+    writeFileSync(`${bin}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
+  shim('grep', `case $* in */cgroup) echo ${'a'.repeat(64)} ;; *) PATH=\${PATH#*:} exec grep "$@" ;; esac`)
+  const afterDocker = (code: number) => {
+    shim('timeout', `exit ${code}`)
+    const find = findClients()
+    return locally({ ...find, argv: ['env', `PATH=${bin}:${process.env['PATH']}`, ...find.argv] })
+  }
+  expect(afterDocker(124)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('Docker gave no answer'),
+  })
+  // Another runtime has made that container.
+  expect([afterDocker(1).code, afterDocker(127).code]).toEqual([0, 0])
 })
 
 test('check says what a crash of a client costs', () => {

@@ -18,7 +18,11 @@ for cmdline in $(grep -lza -e '^--authrpc[.]' /proc/[0-9]*/cmdline 2>/dev/null);
   id=$(grep -s -o '[0-9a-f]\{64\}' "$process/cgroup" | head -n 1)
   [ -n "$id" ] || continue
   # shellcheck disable=SC2016 # Docker's own variables.
-  about=$(timeout 5 docker inspect --format '{{.Name}}{{range $port, $all := .NetworkSettings.Ports}}{{range $all}} {{.HostPort}}:{{$port}}{{end}}{{end}}' "$id" 2>/dev/null) || continue
+  about=$(timeout 30 docker inspect --format '{{.Name}}{{range $port, $all := .NetworkSettings.Ports}}{{range $all}} {{.HostPort}}:{{$port}}{{end}}{{end}}' "$id" 2>/dev/null) || case $? in
+    # Silence does not mean that the client has no container. BusyBox's timeout ends with the signal.
+    124 | 143) echo "Docker gave no answer within 30 s, so it is unknown how an execution client runs; try: docker ps" >&2; exit 1 ;;
+    *) continue ;;
+  esac
   name=${about%% *}
   echo "container=${name#/}"
   for one in ${about#"$name"}; do echo "leads=${one%/*}"; done

@@ -30,6 +30,8 @@ export const findClients = () =>
       ]),
       switches: bare([backFlag, unwindFlag, '--ws', ...Object.values(networkSwitches)]),
     }),
+    // Docker may take half a minute to describe a container.
+    { timeoutMs: 60_000 },
   )
 
 const usualHttpPort = 8545
