@@ -35,8 +35,8 @@ const rules = setup({
 
 const [callable, goesBack] = [abortsTo('#clearUp'), abortsTo('#all.old')]
 const prepares = stateOf('prepare', 'cluster', ['reversible', 'preflight'], callable)
-const allDown = stateOf('after', 'allStopped', ['reversible', 'chain-stopped'], goesBack)
-const returns = stateOf('after', 'allStopped', ['reversible', 'chain-stopped', 'insist'])
+const allDown = stateOf('after', 'allStopped', ['reversible', 'chain-stopped', 'armed'], goesBack)
+const returns = stateOf('after', 'allStopped', ['reversible', 'chain-stopped', 'insist', 'armed'])
 const cleans = stateOf('after', 'cluster', ['reversible', 'insist'])
 const orBack = turnsBack('#all.old')
 

@@ -87,7 +87,7 @@ export const standings = {
   },
   allStopped: {
     runs: 'the chain is down: all members are stopped, or are being stopped or started',
-    workstation: `the chain is down ${untilResumed}, unless a majority of the members runs`,
+    workstation: `the hosts start their members with the old files after a few seconds; after a halt, or in the moment of the start, the chain is down ${untilResumed}`,
     source: 'evha starts the other members, and that one stays stopped until a repair',
     peer: 'evha starts the other members, and that one stays stopped until a repair',
   },

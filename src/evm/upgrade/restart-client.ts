@@ -18,8 +18,8 @@ import type { ClientChange, NewClient } from './new-client.ts'
 
 /** A client whose process lives gets this long for its start. The old build may not open a half-converted database. */
 export const clientStartMaxMs = 30 * 60_000
-/** For the stops of node and client. */
-const stopsMaxMs = 300_000
+/** With the stops of node and client. */
+export const clientRestartMaxMs = clientStartMaxMs + 300_000
 /** Exit code of restart-client.sh for a client that has ended, or has not answered in time. */
 export const clientIsSilent = 68
 
@@ -61,7 +61,7 @@ export async function restartClient(context: CommonContext, host: Host, how: Cli
   const { exitCode, stderr } = await runCommand(
     context,
     host,
-    changes(says, ['setsid', '-w', ...restartClientWords(how)], { timeoutMs: clientStartMaxMs + stopsMaxMs }),
+    changes(says, ['setsid', '-w', ...restartClientWords(how)], { timeoutMs: clientRestartMaxMs }),
   )
   if (exitCode !== 0 && exitCode !== clientIsSilent)
     throw stuck(`${host.spec.name}: ${says}: exit ${exitCode}: ${whyIn(stderr)}`)

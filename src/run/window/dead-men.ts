@@ -5,6 +5,7 @@ import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Host } from '../../step-kit/step.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
+import type { RestartFacts } from '../../steps/restart/facts.ts'
 import type { Clock } from '../clock.ts'
 import { Heartbeat } from './heartbeat.ts'
 
@@ -17,9 +18,9 @@ const firstAnswerMaxMs = 5_000
 
 /**
  * What the hosts do when the workstation is gone: go back during the window, or start the cluster again during a
- * rollback.
+ * rollback or a restart of all members.
  */
-type Armament = 'window' | 'rollback'
+type Armament = 'window' | 'startAgain'
 
 interface Armed {
   readonly as: Armament
@@ -34,7 +35,7 @@ interface Armed {
 /**
  * The workstation's side of the dead-man switches. It puts them off every second while the run is in its window and
  * goes forward, and finds out when the source's one has acted. It stops as soon as the run turns back, so that the
- * hosts go back by themselves if evha takes too long. In a rollback it continues to the end, and the steps find out
+ * hosts go back by themselves if evha takes too long. In a rollback or a restart it continues to the end, and the steps find out
  * when a dead-man has acted.
  */
 export class DeadMen {
@@ -139,8 +140,10 @@ function silence(host: string, silentMs: number | null, deadManSeconds: number, 
   return `${host} has not answered the heartbeat for ${Math.round(silentMs / 1_000)} s; ${deadManSeconds} s after the last one ${as === 'window' ? 'its dead-man switch undoes the cutover' : 'it continues without evha'}`
 }
 
-/** From the end of arm to the decision while the run goes forward, and during a rollback. */
+/** From the end of arm to the decision while the run goes forward, and during a rollback or a restart of all members. */
 function putOffIn({ tags, phase, context }: StateView): Armament | null {
-  if (!tags.has('armed') || context.facts['arm'] === undefined) return null
-  return phase === 'rollback' ? 'rollback' : 'window'
+  if (!tags.has('armed')) return null
+  if ((context.facts as Partial<RestartFacts>).weighRestart?.arms) return 'startAgain'
+  if (context.facts['arm'] === undefined) return null
+  return phase === 'rollback' ? 'startAgain' : 'window'
 }

@@ -1,17 +1,17 @@
 import { advice, thenResume } from '../../base/advice.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
-import { stopForGood } from '../../cluster/stop.ts'
+import { stopForGood } from '../../cluster/stop/member.ts'
 import { stopFullNode } from '../../evm/warm-up/end.ts'
 import { fullNodeOf } from '../../evm/warm-up/place.ts'
 import { tooFarBack } from '../../evnode/log/errors.ts'
 import { backFlag } from '../../host/client/process.ts'
+import { holdUnit } from '../../host/fence/hold.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { onEach, stuck } from '../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step-kit/step.ts'
 import { compare } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
 import { openStore, startAsFullNode, waitUntilFetched } from './full-node.ts'
-import { hold } from './hold.ts'
 import { livePeers } from './lost.ts'
 import { dropCopy, recompute } from './recompute.ts'
 import { restoreEdited } from './starts.ts'
@@ -56,7 +56,7 @@ export const catchUp: Step<'catchUp', RecoverFacts> = {
 }
 
 async function close(context: RecoverContext, host: Host): Promise<void> {
-  await hold(context, host)
+  await runOk(context, host, holdUnit(host.spec, 'recover', context.run))
   await stopForGood(context, host)
 }
 

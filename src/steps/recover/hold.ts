@@ -6,13 +6,12 @@ import { heightOf } from '../../chain/head.ts'
 import { isIn, probeMembers } from '../../cluster/members.ts'
 import { dropBest } from '../../cluster/single/best-store.ts'
 import { finalityAtStop } from '../../cluster/single/keep-finality.ts'
-import { leaderFirst } from '../../cluster/single/leader-first.ts'
-import { stopForGood } from '../../cluster/stop.ts'
-import { holdDropIn } from '../../evnode/unit/permit.ts'
-import { heldBy, installHold, releaseHolds } from '../../host/fence/hold.ts'
+import { holdMembers } from '../../cluster/stop/all.ts'
+import { stopForGood } from '../../cluster/stop/member.ts'
+import { afterRelease, heldBy, releaseHolds } from '../../host/fence/hold.ts'
 import { endRestoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { askToStop, isUp } from '../../host/systemd/systemd.ts'
+import { isUp } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, orNull, runOk } from '../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step-kit/step.ts'
@@ -23,17 +22,6 @@ import { dropCopy } from './recompute.ts'
 import { restoreRolledBackBlocks } from './rolled-back-blocks.ts'
 import { triedFiles } from './starts.ts'
 import { fencedIn, having, isBehindClient, type RecoverContext } from './survey.ts'
-
-/** Refuses every start of the node's unit, also after a reboot. */
-export async function hold(context: RecoverContext, host: Host): Promise<void> {
-  const { spec } = host
-  const why = 'evha recovers the chain; `evha resume` continues, and `evha abort` starts the node again'
-  await runOk(
-    context,
-    host,
-    installHold(spec, 'recover', context.run, holdDropIn(`${spec.paths.evha}/recover/over`, why)),
-  )
-}
 
 const isHeld = async (context: RecoverContext, host: Host) =>
   (await heldBy(context, host, 'recover')) === context.run
@@ -65,10 +53,10 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
     const sound = led === null ? [] : await soundAmong(context, hosts)
     if (led === null)
       await onEach(hosts, (host) => orNull(context, () => restoreRolledBackBlocks(context, host)))
-    await onEach(hosts, (host) => hold(context, host))
+    const scene = { ...context, nodes: hosts }
+    const stop = await holdMembers(scene, hosts, 'recover')
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)
-    const scene = { ...context, nodes: hosts }
     const finality =
       led === null ? null : await finalityAtStop({ ...context, nodes: running }, led.leader, led.pace)
     // Without a quorum nobody seals, and the proxies hold requests by themselves.
@@ -82,10 +70,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
       })
     // The store of any other node reads DA later, in the downtime.
     const readDa = (await finality?.readDa()) ?? []
-    await leaderFirst(scene, hosts, async (host, inTurn) => {
-      await inTurn(() => runOk(context, host, askToStop(host.spec.unit)))
-      await stopForGood(context, host)
-    })
+    await stop()
     return { readDa, sound }
   },
   verify: async (context, measured) => {
@@ -151,17 +136,15 @@ export const startAgain: Step<'startAgain', RecoverFacts> = {
   },
 }
 
-/** One command, because only the hold tells a resumed run that the member still has to be started. */
 const releaseAndStart = (spec: Host['spec']): Command =>
-  changes(
-    `let ${spec.unit} start again, and start it`,
-    script(
-      `. unit-control.sh
-unit=$1
-shift
-"$@"
-if systemctl --quiet is-enabled "$unit"; then start_unit "$unit" || true; fi`,
-      spec.unit,
-      ...releaseHolds(spec, 'recover').argv,
+  afterRelease(
+    spec,
+    'recover',
+    changes(
+      `let ${spec.unit} start again, and start it`,
+      script(
+        '. unit-control.sh\nif systemctl --quiet is-enabled "$1"; then start_unit "$1" || true; fi',
+        spec.unit,
+      ),
     ),
   )

@@ -1,6 +1,6 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
 import { dropInFor } from '../../cluster/member/install-base.ts'
-import { stopForGood } from '../../cluster/stop.ts'
+import { stopForGood } from '../../cluster/stop/member.ts'
 import { removeDeadMan } from '../../host/dead-man/commands.ts'
 import { heldBy, releaseHolds } from '../../host/fence/hold.ts'
 import { removeMemberFence } from '../../host/fence/member-fence.ts'

@@ -10,8 +10,7 @@ import { refuseUnmetSettings } from '../../cluster/member/start-needs.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
 import { commitAlone } from '../../cluster/raft-state.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { holdDropIn } from '../../evnode/unit/permit.ts'
-import { heldBy, holdPath, installHold } from '../../host/fence/hold.ts'
+import { heldBy, holdPath, holdUnit } from '../../host/fence/hold.ts'
 import { givePermit, mergeDropIn } from '../../host/fence/permits.ts'
 import { stampFile } from '../../host/files/stamp.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
@@ -161,12 +160,7 @@ async function holdInGoodTime(context: RepairContext, member: Host): Promise<voi
 /** Refuses every start from now on, then ends the node. The stamp of its Raft directory is no longer valid. */
 async function hold(context: RepairContext, member: Host): Promise<void> {
   const { spec } = member
-  const why = `evha repairs ${spec.name}, and \`evha repair RUNBOOK ${spec.name}\` goes on with it`
-  await runOk(
-    context,
-    member,
-    installHold(spec, 'repair', context.run, holdDropIn(`${spec.paths.evha}/repair/over`, why)),
-  )
+  await runOk(context, member, holdUnit(spec, 'repair', context.run))
   const end = script(
     '. unit-control.sh\nrm -f "$2"\nend_unit "$1" || kill_unit "$1"',
     spec.unit,

@@ -1,7 +1,7 @@
 import { rethrowIfStopped } from '../../base/errors.ts'
 import { noteFormerMembers } from '../../cluster/keys/former-members.ts'
 import { removeKeyCopies, secretsOf } from '../../cluster/keys/remove-copies.ts'
-import { stopForGood } from '../../cluster/stop.ts'
+import { stopForGood } from '../../cluster/stop/member.ts'
 import { retireClient } from '../../evm/install/retire.ts'
 import { takePermit } from '../../host/fence/permits.ts'
 import { raftMembers } from '../../host/members.ts'

@@ -2,9 +2,10 @@ import { rethrowIfStopped } from '../../base/errors.ts'
 import { beside, removeUnused } from '../../cluster/member/version/swap.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
 import { endRestoring } from '../../host/start-files/start-files.ts'
-import { runOk, until } from '../../step-kit/run-command.ts'
+import { onEach, orNull, runOk, until } from '../../step-kit/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step-kit/step.ts'
 import { installRouteAtEnd } from '../../traffic/keep-route.ts'
+import { armedIn, removeSwitch } from './dead-man.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { newFiles, removeOldKey, restartWith } from './new-files.ts'
 
@@ -18,6 +19,8 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
     'remove the new files that are not used; the old files of each node stay beside its present ones',
   ],
   apply: async (context) => {
+    if (armedIn(context) !== undefined)
+      await onEach(context.nodes, (host) => orNull(context, () => removeSwitch(context, host)))
     const edits = askedOf(context).together ? await endRestoring(context, context.nodes, 'remove') : {}
     if (context.facts.layNew?.isNew === false) return { ...edits, leftBehind: [] }
     const leftBehind = (await Promise.all(context.nodes.map((host) => clear(context, host)))).flat()

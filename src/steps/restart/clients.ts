@@ -14,7 +14,7 @@ import {
   specForecast,
 } from '../../cluster/member/version/install-clients.ts'
 import { clientOn, executionOn } from '../../evm/execution.ts'
-import { restartClient, seeNewClient } from '../../evm/upgrade/restart-client.ts'
+import { type ClientRestart, restartClient, seeNewClient } from '../../evm/upgrade/restart-client.ts'
 import { specRows } from '../../evm/upgrade/spec-rows.ts'
 import type { Build } from '../../evnode/version.ts'
 import type { GateEvidence } from '../../step-kit/facts.ts'
@@ -79,20 +79,24 @@ export function clientRows(context: Context, head: number): GateEvidence['eviden
   ]
 }
 
+/** null unless the restart includes the member's client. */
+export function clientRestartOf(
+  context: Context,
+  host: Host,
+  afterwards: ClientRestart['afterwards'],
+): ClientRestart | null {
+  const own = context.facts.layNew?.clients?.[host.spec.name]
+  return own === undefined ? null : { own, client: clientIn(context, host), node: host.spec.unit, afterwards }
+}
+
 /** The files are in place already. */
 export async function restartMemberClient(
   context: Context,
   host: Host,
   afterwards: 'start' | 'stay',
 ): Promise<void> {
-  const own = context.facts.layNew?.clients?.[host.spec.name]
-  if (own === undefined) return
-  await restartClient(context, host, {
-    own,
-    client: clientIn(context, host),
-    node: host.spec.unit,
-    afterwards,
-  })
+  const how = clientRestartOf(context, host, afterwards)
+  if (how !== null) await restartClient(context, host, how)
 }
 
 export async function seeMemberClient(context: Context, host: Host): Promise<void> {

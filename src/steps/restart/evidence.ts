@@ -57,6 +57,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
     const gate: RestartFacts['weighRestart'] = {
       daAnswerMs: da.answerMs,
       ...(provesBuild ? { provesBuild } : {}),
+      ...(askedOf(context).together && !askedOf(context).halt ? { arms: true } : {}),
       digest: boundDigest({
         runbook: context.runbook.digest,
         members: raftMembers(context.runbook),
@@ -112,7 +113,9 @@ function downtimeRows(context: StepContext<RestartFacts>, hasLeader: boolean): (
     ['no way back', 'after the first block with the new files; until then a failure restores the old ones'],
     [
       'without evha',
-      'stopped members do not start by themselves; `evha resume` continues, `evha abort` starts them',
+      halt
+        ? 'stopped members do not start by themselves; `evha resume` continues, `evha abort` starts them'
+        : `after ${context.runbook.window.deadManSeconds} s each host starts its member with the old files, unless evha has begun to start the new ones`,
     ],
   ]
 }

@@ -71,8 +71,12 @@ export interface RestartFacts {
     /** The guard has held each new build back on a throwaway cluster. Without this the live cluster tests the build. */
     readonly isGuardTested?: true
   }
-  /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a test of the present build on the live cluster. Both are absent in older journals. */
-  weighRestart: GateEvidence & { readonly daAnswerMs?: number; readonly provesBuild?: true }
+  /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a test of the present build on the live cluster. `arms`: the stop of all members gets dead-man switches. All are absent in older journals. */
+  weighRestart: GateEvidence & {
+    readonly daAnswerMs?: number
+    readonly provesBuild?: true
+    readonly arms?: true
+  }
   /** `bootId`: of a host that is to reboot. */
   chooseNode: Turn & { readonly bootId?: string }
   restartNode: { readonly node: string; readonly askedAtMs: number | null }

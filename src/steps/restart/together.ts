@@ -9,13 +9,12 @@ import { healthyWithin, type RunningCluster, waitUntilHealthy } from '../../clus
 import { clusterIn } from '../../cluster/in-turn.ts'
 import { renewRecords } from '../../cluster/member/namespaces.ts'
 import { highestHead, isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
-import { stopAtOneHeight } from '../../cluster/one-height.ts'
 import { proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs } from '../../cluster/start.ts'
-import { stopForGood } from '../../cluster/stop.ts'
+import { type Armed, carefulOn, holdMembers } from '../../cluster/stop/all.ts'
+import { stopAtOneHeight } from '../../cluster/stop/one-height.ts'
 import { gapSince } from '../../cluster/turn.ts'
-import { holdDropIn } from '../../evnode/unit/permit.ts'
-import { installHold, releaseHolds } from '../../host/fence/hold.ts'
+import { endDeadMan } from '../../host/dead-man/commands.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
 import {
   editedIn,
@@ -23,11 +22,9 @@ import {
   type FileSide,
   keepIfEdited,
   listStartFiles,
-  type Restoring,
-  restoreTried,
 } from '../../host/start-files/start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
-import { disableUnit, enableUnit, startAgain } from '../../host/systemd/systemd.ts'
+import { enableUnit } from '../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
 import { boundDigest } from '../../step-kit/approval-digest.ts'
 import { onEach, runOk, stuck } from '../../step-kit/run-command.ts'
@@ -44,9 +41,10 @@ import {
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { restartMemberClient, seeMemberClient } from './clients.ts'
+import { armedIn, armSwitches, chooseNew, giveFiles, hasChosenOld, returnAll, startWith } from './dead-man.ts'
 import { askedOf, hasNewBuild, type RestartFacts } from './facts.ts'
 import { mustPassFences } from './namespaces.ts'
-import { holdNewImages, putInPlace, stoppingOf } from './new-files.ts'
+import { holdNewImages, stoppingOf } from './new-files.ts'
 import { whileStartable } from './startable.ts'
 import { needsLiveTest } from './test-guard.ts'
 import { refusing } from './verify-rejoin.ts'
@@ -81,21 +79,26 @@ async function mustOwn(context: Context): Promise<void> {
     throw stuck('another run has stopped the members since', advice`${cited('check')} shows their state`)
 }
 
-/** A halt may last for hours, in which a colleague or a playbook may start a unit. */
-async function keepDown(context: Context, host: Host): Promise<void> {
-  const { spec } = host
-  await runOk(context, host, disableUnit(spec.unit))
-  if (!askedOf(context).halt) return
-  const dropIn = holdDropIn(
-    `${spec.paths.evha}/halt/over`,
-    'the chain is halted, and `evha status` says how it goes on',
+const noteOwner = (context: Context, host: Host) =>
+  changes(
+    'note which run stops the member',
+    script('. atomic-write.sh\nmkdir -p "${1%/*}"\nwrite_atomic "$1" "$2"', ownerPath(host), context.run),
   )
-  await runOk(context, host, installHold(spec, 'halt', context.run, dropIn))
-}
+
+const holderIn = (context: Context) => (askedOf(context).halt ? 'halt' : 'restart')
 
 export const haltAll: Step<'haltAll', RestartFacts> = {
   name: 'haltAll',
-  plan: ({ runbook }) => [...holdInWords(runbook), 'stop all members at one height; no reboot starts them'],
+  plan: (context) => [
+    ...(askedOf(context).halt
+      ? []
+      : [
+          `arm a dead-man switch on each member: after ${context.runbook.window.deadManSeconds} s without a heartbeat of this workstation it starts its member with the old files`,
+        ]),
+    'on each member: refuse every start of its unit',
+    ...holdInWords(context.runbook),
+    'stop all members at one height',
+  ],
   precheck: async (context) => {
     const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })
     const cluster = { members: context.nodes, leader }
@@ -103,10 +106,14 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
     await beforeLeaderLeaves(context, cluster)
     await refuseChanged(context, context.nodes, 'the same command')
   },
-  apply: (context) =>
-    whileStartable(context, context.nodes, async (confirmDa) => {
-      await mustPassFences(context, context.nodes)
-      await onEach(context.nodes, (host) => holdNewImages(context, host))
+  apply: async (context) => {
+    await mustPassFences(context, context.nodes)
+    await onEach(context.nodes, (host) => holdNewImages(context, host))
+    await onEach(context.nodes, (host) => runOk(context, host, noteOwner(context, host)))
+    const armed = armedIn(context)
+    if (armed !== undefined) await armSwitches(context)
+    const stop = await holdMembers(context, context.nodes, holderIn(context), armed)
+    return whileStartable(context, context.nodes, async (confirmDa) => {
       const seen = await probeMembers(context, context.nodes)
       const leader = seen.find(({ isLeader }) => isLeader)?.host
       if (leader === undefined || !seen.every(isIn))
@@ -115,24 +122,9 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
           'type the command again when all members are healthy',
         )
       await confirmDa()
-      await onEach(context.nodes, (host) =>
-        runOk(
-          context,
-          host,
-          changes(
-            'note which run stops the member',
-            script(
-              '. atomic-write.sh\nmkdir -p "${1%/*}"\nwrite_atomic "$1" "$2"',
-              ownerPath(host),
-              context.run,
-            ),
-          ),
-        ),
-      )
-      const height = await stopAtOneHeight(context, leader)
-      await onEach(context.nodes, (host) => keepDown(context, host))
-      return { height, leader: leader.spec.name }
-    }),
+      return { height: await stopAtOneHeight(context, leader, stop), leader: leader.spec.name }
+    })
+  },
   verify: async (context, { height, leader = '' } = {}) => {
     if (height === undefined) return notYet('evha has not seen the members stop at one height')
     const logged = await lastLogged(context)
@@ -147,19 +139,17 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   keepsJournal: 'first',
 }
 
-/** The swap itself replaces the files that nobody has edited. */
-const triedFiles = (side: FileSide): Restoring => ({ gate: 'restart', side, which: 'edits' })
+/** Wallets leave a client before its restart. */
+const besideClients = (context: Context, work: () => Promise<unknown>) =>
+  askedOf(context).client === undefined
+    ? work()
+    : withoutIntake(context, { ...stoppingOf(context, context.nodes), insists: true }, work)
 
-async function giveAll(context: Context, files: 'new' | 'old'): Promise<void> {
+async function giveAll(context: Context, files: 'new' | 'old', armed?: Armed): Promise<void> {
   await onEach(context.nodes, (host) =>
-    runOk(
-      context,
-      host,
-      restoreTried(context, host.spec, triedFiles('now'), putInPlace(host.spec, context.facts, files)),
-    ),
+    runOk(context, host, carefulOn(host, armed)(giveFiles(context, host, files))),
   )
-  if (askedOf(context).client === undefined) return
-  await withoutIntake(context, { ...stoppingOf(context, context.nodes), insists: true }, () =>
+  await besideClients(context, () =>
     onEach(context.nodes, (host) => restartMemberClient(context, host, 'stay')),
   )
 }
@@ -172,12 +162,12 @@ export const swapAll: Step<'swapAll', RestartFacts> = {
     for (const host of context.nodes)
       if (await isUnitUp(context, host))
         throw stuck(
-          `somebody has started ${host.spec.name}`,
+          `${armedIn(context) ? 'its dead-man switch or ' : ''}somebody has started ${host.spec.name}`,
           'type the command again when all members are healthy',
         )
   },
   apply: async (context) => {
-    await giveAll(context, 'new')
+    await giveAll(context, 'new', armedIn(context))
     await onEach(context.nodes, (host) => seeMemberClient(context, host))
     // The operator halts a chain in order to change its hosts.
     if (askedOf(context).halt) await endRestoring(context, context.nodes, 'keep')
@@ -213,16 +203,19 @@ export const weighStart: Step<'weighStart', RestartFacts> = {
   },
 }
 
-const startEach = (context: Context, side: FileSide) =>
-  onEach(context.nodes, async (host) => {
-    if (askedOf(context).halt) await runOk(context, host, releaseHolds(host.spec, 'halt'))
-    await runOk(
-      context,
-      host,
-      restoreTried(context, host.spec, { gate: 'restart', side }, enableUnit(host.spec.unit)),
-    )
-    await runOk(context, host, startAgain(host.spec.unit))
+async function startEach(context: Context, side: FileSide): Promise<void> {
+  await onEach(context.nodes, async (host) => {
+    // Up to 0.8.0 the stop has disabled the unit.
+    if (armedIn(context) === undefined) await runOk(context, host, enableUnit(host.spec.unit))
+    await runOk(context, host, startWith(context, host, side))
   })
+}
+
+/** After the commit the source's switch would start its member with whatever files it finds. */
+async function endSourceSwitch(context: Context): Promise<void> {
+  if (armedIn(context)?.hosts.includes(context.source))
+    await runOk(context, context.source, endDeadMan(context.source.spec))
+}
 
 /** The cluster at the pace that its files have now, and the time that its start may take. */
 async function asStarted(context: Context): Promise<[RunningCluster, { timeoutMs: number }]> {
@@ -240,7 +233,9 @@ export const startAll: Step<'startAll', RestartFacts> = {
   precheck: mustOwn,
   apply: async (context) => {
     if (askedOf(context).halt) await mustPassFences(context, context.nodes)
+    if (armedIn(context) !== undefined) await chooseNew(context)
     await startEach(context, 'next')
+    await endSourceSwitch(context)
     if (context.dryRun) return { nodes: [] }
     const startedMs = context.now()
     const [cluster, waits] = await asStarted(context)
@@ -296,7 +291,7 @@ async function goBack(context: Context, seen: readonly MemberStatus[]): Promise<
   if (swapped !== undefined && context.nodes.length < context.runbook.nodes.length)
     return new WhyNot('a host does not answer')
   if (highestHead(seen) > stopped.height) return new WhyNot('the chain has continued')
-  await onEach(context.nodes, (host) => stopForGood(context, host))
+  await (await holdMembers(context, context.nodes, holderIn(context)))()
   if ((await lastLogged(context)) > stopped.height) return new WhyNot('the chain has continued')
   if (askedOf(context).halt) await onEach(context.nodes, (host) => keepEditsOfHalt(context, host))
   await giveAll(context, 'old')
@@ -314,6 +309,15 @@ export const startOld: Step<'startOld', RestartFacts> = {
     const lost = context.runbook.nodes.flatMap(({ name }) => (answers(name) ? [] : name))
     const reached = onlyNodes(context, answers)
     if (!(await isOwner(reached))) return { leftBehind: [] }
+    if (await hasChosenOld(reached)) {
+      await besideClients(reached, () => returnAll(reached))
+      const leftBehind = lost.map(
+        (name) =>
+          `${name} did not answer; unless its dead-man switch has started it: \`evha repair RUNBOOK ${name}\``,
+      )
+      return { leftBehind }
+    }
+    await endSourceSwitch(reached)
     const notBack = await goBack(reached, seen)
     if (askedOf(context).halt) await renewRecords(reached, reached.nodes, reached.nodes)
     await startEach(reached, notBack === null || context.facts.swapAll === undefined ? 'now' : 'next')

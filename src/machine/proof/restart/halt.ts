@@ -11,6 +11,8 @@ export interface AtOnce {
   readonly hasNewBlock: boolean
   /** The run that has stopped the members last. No other run changes them. */
   readonly by: Run | null
+  /** The dead-man switches. A halt has `none`, and so has a restart from its commit on. */
+  readonly switches: 'none' | 'armed' | 'acted'
 }
 
 const becomes = (says: string, holds: (world: AtOnce) => boolean, change: Partial<AtOnce>) =>
@@ -26,6 +28,16 @@ const twoStates: Law<AtOnce> = {
 }
 
 const mayGoBack = ({ files, hasNewBlock }: AtOnce) => files !== 'old' && !hasNewBlock
+const stops = (says: string, switches: AtOnce['switches']) =>
+  act<AtOnce>(says, (world, { run }) =>
+    given(world.runs && !mayGoBack(world), () => ({
+      runs: false,
+      files: 'old',
+      hasNewBlock: false,
+      by: run,
+      switches,
+    })),
+  )
 const weighs = (gate: string) => inspects<AtOnce>(() => when(true, { digest: `evidence of ${gate}` }))
 
 export const halt: Subject<AtOnce> = {
@@ -37,30 +49,30 @@ export const halt: Subject<AtOnce> = {
     weighRestart: weighs('restart'),
     haltAll: {
       needs: 'restart',
-      acts: [
-        act<AtOnce>('all members stop', (world, { run }) =>
-          given(world.runs && !mayGoBack(world), () => ({
-            runs: false,
-            files: 'old',
-            hasNewBlock: false,
-            by: run,
-          })),
-        ),
-      ],
+      acts: [stops('all members stop for a halt', 'none'), stops('all members stop', 'armed')],
       done: ({ runs, by }, { run }) => when(!runs && by === run),
     },
     swapAll: {
       needs: 'restart',
       acts: [
-        becomes('some members get the new files', ({ files }) => files === 'old', { files: 'mixed' }),
+        becomes(
+          'some members get the new files',
+          ({ files, switches }) => files === 'old' && switches !== 'acted',
+          { files: 'mixed' },
+        ),
         becomes('the others get them', ({ files }) => files === 'mixed', { files: 'new' }),
       ],
-      done: ({ files }) => (files === 'new' ? [{ halts: false }, { halts: true }] : null),
+      done: ({ files, switches }) => when(files === 'new', { halts: switches === 'none' }),
     },
     weighStart: weighs('start'),
     startAll: {
       needs: 'restart',
-      acts: [becomes('all members start', ({ runs }) => !runs, { runs: true })],
+      acts: [
+        becomes('the decision is for the new files', ({ switches }) => switches === 'armed', {
+          switches: 'none',
+        }),
+        becomes('all members start', ({ runs, switches }) => !runs && switches === 'none', { runs: true }),
+      ],
       done: ({ hasNewBlock }) => when(hasNewBlock),
     },
     startOld: {
@@ -68,7 +80,10 @@ export const halt: Subject<AtOnce> = {
       acts: [
         becomes('the members stop, and some get the old files', mayGoBack, { runs: false, files: 'mixed' }),
         becomes('the others get them', ({ files }) => files === 'mixed', { files: 'old' }),
-        becomes('all members start', (world) => !world.runs && !mayGoBack(world), { runs: true }),
+        becomes('all members start', (world) => !world.runs && !mayGoBack(world), {
+          runs: true,
+          switches: 'none',
+        }),
       ],
       done: (world, { run }) => when(world.by !== run || (world.runs && !mayGoBack(world))),
     },
@@ -83,11 +98,22 @@ export const halt: Subject<AtOnce> = {
           (world) => given(world.runs && mayGoBack(world), () => ({ ...world, hasNewBlock: true })),
           true,
         ),
+        byItself<AtOnce>(
+          'the dead-man switches start the members with the old files',
+          (world) =>
+            given(world.switches === 'armed', () => ({
+              ...world,
+              runs: true,
+              files: 'old',
+              switches: 'acted',
+            })),
+          true,
+        ),
       ],
     },
   ],
   granted: { refusesOld: true, wholeJournal: true },
-  start: { by: null, runs: true, files: 'old', hasNewBlock: false },
+  start: { by: null, runs: true, files: 'old', hasNewBlock: false, switches: 'none' },
   laws: [twoStates, ungatedEffect],
   goal: 'restarted',
   owes: {

@@ -1,5 +1,5 @@
 import { onReachable } from '../../../cluster/reach.ts'
-import { stopForGood } from '../../../cluster/stop.ts'
+import { stopForGood } from '../../../cluster/stop/member.ts'
 import { endDeadMan, fencingToken } from '../../../host/dead-man/commands.ts'
 import { changeDecision, parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { contradiction, runOk } from '../../../step-kit/run-command.ts'

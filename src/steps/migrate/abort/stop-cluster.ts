@@ -1,6 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { onReachable } from '../../../cluster/reach.ts'
-import { stopForGood } from '../../../cluster/stop.ts'
+import { stopForGood } from '../../../cluster/stop/member.ts'
 import { claim } from '../../../host/fence/claim.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { listPermits, takePermit } from '../../../host/fence/permits.ts'

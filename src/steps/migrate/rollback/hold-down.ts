@@ -1,20 +1,19 @@
 import { advice, cited } from '../../../base/advice.ts'
-import type { Command } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { onReachable } from '../../../cluster/reach.ts'
-import { type InTurn, leaderFirst } from '../../../cluster/single/leader-first.ts'
 import { orSilent } from '../../../cluster/single/unseen.ts'
-import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
+import { carefulOn, holdMembers, type Stopping } from '../../../cluster/stop/all.ts'
+import { fencingToken } from '../../../host/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
 import { takePermit } from '../../../host/fence/permits.ts'
 import { fileExists } from '../../../host/files/swap.ts'
 import { type HostInspection, inspectHostState } from '../../../host/inspect.ts'
 import { restoreTried } from '../../../host/start-files/start-files.ts'
-import { askToStop, disableUnit, isUp, killUnit } from '../../../host/systemd/systemd.ts'
-import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { runCommand, runOk, stuck, until } from '../../../step-kit/run-command.ts'
+import { disableUnit, isUp } from '../../../host/systemd/systemd.ts'
+import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { runCommand, runOk } from '../../../step-kit/run-command.ts'
 import { fact, type Host } from '../../../step-kit/step.ts'
 import { holdAndSeal, runningFirst } from '../../../traffic/intake.ts'
 import type { MigrationContext, MigrationFacts } from '../facts.ts'
@@ -22,12 +21,6 @@ import { membersOf } from '../members.ts'
 import { filesOf } from '../tried-files.ts'
 import { armSwitch, inspectSwitch } from './dead-man-switch.ts'
 import { finalityAmong } from './finality.ts'
-
-/** A node ends within seconds of its signal; one that does not is killed. */
-const stopTimeoutMs = 20_000
-const killTimeoutMs = 10_000
-/** Each pause between two inspections is downtime. */
-const pollMs = 25
 
 /**
  * Stops every node that answers, and forbids it to run Raft. All dead-man switches are armed first, and a member is
@@ -39,23 +32,26 @@ export async function holdDown(
   when: 'first' | 'again' | 'ranked',
 ): Promise<MigrationFacts['stopAll']> {
   const kept = await armSwitches(context, when === 'ranked')
-  const carefulOn = (host: Host) => (command: Command) =>
-    kept.includes(host) ? whileArmed(host.spec, fencingToken(context), command) : command
+  const armed = { key: fencingToken(context), hosts: kept }
   // This reloads systemd, so it is done while the chain runs. After a reboot the switch enables the unit again.
   if (when === 'first' && !context.dryRun)
     await onReachable(context, kept, async (host) => {
       if ((await unitStateOn(context, host)).unitFileState === 'enabled')
-        await runOk(context, host, carefulOn(host)(disableUnit(host.spec.unit)))
+        await runOk(context, host, carefulOn(host, armed)(disableUnit(host.spec.unit)))
     })
+  const stopAll = await holdMembers(context, context.nodes, 'rollback', armed)
   const readDa = await sealFirst(context, when === 'first')
-  const holdOne = async (host: Host, inTurn: InTurn) => {
+  const around: Stopping['around'] = async (host, stop) => {
     const { spec } = host
-    const careful = carefulOn(host)
+    const careful = carefulOn(host, armed)
     // A repeated call runs while the chain is down, and mostly finds nothing to do.
     const isHeld = when !== 'first' && isHeldIn(await inspectHostState(context, host))
     if (!isHeld) {
       await runOk(context, host, careful(takePermit(spec, 'raft')))
-      await stopAndDisable(context, host, careful, inTurn)
+      const state = await unitStateOn(context, host)
+      const disable = async () =>
+        state.unitFileState === 'enabled' && runOk(context, host, careful(disableUnit(spec.unit)))
+      await (isUp(state) ? stop(disable) : disable())
     }
     // The node's program reads the stores, and needs its files for that.
     if (when !== 'first') await restoreEdited(context, host)
@@ -65,9 +61,8 @@ export async function holdDown(
       await runOk(context, host, careful(setKeyAside(spec)))
     }
   }
-  if (when === 'ranked')
-    return onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
-  return { ...(await leaderFirst(context, context.nodes, holdOne)), ...(readDa && { readDa }) }
+  const stopped = await stopAll(when === 'ranked' ? { around, order: 'anyOrder' } : { around })
+  return { ...stopped, ...(readDa && { readDa }) }
 }
 
 async function restoreEdited(context: MigrationContext, host: Host): Promise<void> {
@@ -160,25 +155,6 @@ export async function isSeenTakenBack(context: MigrationContext): Promise<boolea
 /** The same, or it may have: nothing is taken back before the best store is there. */
 export const isTakenBack = async (context: MigrationContext): Promise<boolean> =>
   (await orSilent(() => isSeenTakenBack(context))) ?? context.facts.restoreBest !== undefined
-
-async function stopAndDisable(
-  context: MigrationContext,
-  host: Host,
-  careful: (command: Command) => Command,
-  inTurn: InTurn,
-): Promise<void> {
-  const { name, unit } = host.spec
-  const isDown = async () => ((await isUnitUp(context, host, unit)) ? null : (true as const))
-  const state = await unitStateOn(context, host)
-  if (isUp(state)) await inTurn(() => runOk(context, host, careful(askToStop(unit))))
-  // This reloads systemd. If the chain is down, that time runs beside the node's shutdown.
-  if (state.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(unit)))
-  if (!isUp(state)) return
-  if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: pollMs, dryRun: true }, isDown)) return
-  await runOk(context, host, careful(killUnit(unit)))
-  if (await until(context, { timeoutMs: killTimeoutMs, everyMs: pollMs }, isDown)) return
-  throw stuck(`${name}: ${unit} does not stop`)
-}
 
 /** The run goes on with the cluster: it is not stopped a second time unasked. */
 export const overtaken = ({ run, runbook }: MigrationContext, wentOn: readonly string[]) =>

@@ -2,7 +2,7 @@ import { type Command, script } from '../../../base/command.ts'
 import { rethrowUnless } from '../../../base/errors.ts'
 import { hasFallback, prepareToGoAlone } from '../../../check/preflight/starts/last-check.ts'
 import { onReachable } from '../../../cluster/reach.ts'
-import { stopForGood } from '../../../cluster/stop.ts'
+import { stopForGood } from '../../../cluster/stop/member.ts'
 import {
   deadManWasFirst,
   disarmDeadMan,

@@ -1,11 +1,12 @@
 import { refuseChanged } from '../../../check/preflight/starts/changes.ts'
-import { armDeadMan, extendDeadline, fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
-import { onEach, runOk, succeeds } from '../../../step-kit/run-command.ts'
+import { fencingToken, readArmed } from '../../../host/dead-man/commands.ts'
+import { succeeds } from '../../../step-kit/run-command.ts'
 import { done, fact, notYet, type Step } from '../../../step-kit/step.ts'
 import { refuseLeaversUp } from '../change.ts'
 import type { ReplaceFacts } from '../facts.ts'
-import { openDecision, replaceWatchScript } from './decision.ts'
+import { decisionOf } from './decision.ts'
 import { hostsThat } from './sides.ts'
+import { putBack, startAsBefore, takeNext } from './swap.ts'
 
 export const arm: Step<'arm', ReplaceFacts> = {
   name: 'arm',
@@ -18,14 +19,11 @@ export const arm: Step<'arm', ReplaceFacts> = {
     await refuseChanged(context, hostsThat(context, 'stays'))
   },
   apply: async (context) => {
-    const { deadManSeconds } = context.runbook.window
-    const key = fencingToken(context)
-    await runOk(context, context.source, openDecision(context.source, key))
-    await onEach(hostsThat(context, 'stays'), async (host) => {
-      const watch = replaceWatchScript(context, host, key)
-      await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
-      await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
-    })
+    await decisionOf(context).arm(hostsThat(context, 'stays'), ({ spec }) => ({
+      restoreOld: [putBack(context, spec)],
+      startOld: startAsBefore(context, spec),
+      startNew: takeNext(context, spec),
+    }))
     return undefined
   },
   verify: async (context) => {

@@ -1,11 +1,7 @@
-import { fencingToken } from '../../../host/dead-man/commands.ts'
-import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
-import { runOk } from '../../../step-kit/run-command.ts'
 import { done, fact, notYet, type Step } from '../../../step-kit/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
-import { nextPlace } from '../next.ts'
-import { decideForNew, switchSourceOver } from './decision.ts'
-import { spareMembers, stayDown } from './start-waiting.ts'
+import { decisionOf, switchSourceOver } from './decision.ts'
+import { spareMembers } from './start-waiting.ts'
 
 /**
  * One change of one file on the source decides. Before it only the old list can have a quorum, because the waiting
@@ -19,16 +15,15 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
     `change the decision file on ${source.spec.name} from open to committed; install the new Raft directory and the new member list there, and start the node`,
   ],
   apply: async (context) => {
-    await Promise.all([context.journalKept(), stayDown(context, spareMembers(context))])
-    await decideForNew(context)
+    const decision = decisionOf(context)
+    await Promise.all([context.journalKept(), decision.disarm(spareMembers(context))])
+    await decision.commit()
     await switchSourceOver(context)
     return undefined
   },
   verify: async (context) => {
     const { source } = context
-    const { run, attempt } = fencingToken(context)
-    const stands = parseDecision(await runOk(context, source, readDecisionFile(nextPlace(source.spec))))
-    if (stands?.decision !== 'committed' || stands.run !== run || stands.attempt !== attempt)
+    if ((await decisionOf(context).read()) !== 'committed')
       return notYet(`${source.spec.name}: the decision file does not say "committed" yet`)
     return done({ over: [source.spec.name, ...fact(context, 'startWaiting').waits] })
   },

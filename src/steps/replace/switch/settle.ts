@@ -7,7 +7,7 @@ import { onEach, runOk } from '../../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../../../step-kit/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { readSide } from '../next.ts'
-import { besideDeadMan, closeDecision, decisionNow } from './decision.ts'
+import { decisionOf } from './decision.ts'
 import { hostsThat, named, type ReplaceContext, sidesOf } from './sides.ts'
 import { putBack, startAsBefore } from './swap.ts'
 
@@ -25,7 +25,8 @@ export const settle: Step<'settle', ReplaceFacts> = {
     `read the decision file on ${source.spec.name}; unless it says "committed", start all members as they were`,
   ],
   apply: async (context) => {
-    if (await closeDecision(context)) return undefined
+    const decision = decisionOf(context)
+    if ((await decision.close()) === 'committed') return undefined
     const staying = hostsThat(context, 'stays')
     const waiting = await waitingNow(context)
     const stopped = await onEach(
@@ -35,8 +36,8 @@ export const settle: Step<'settle', ReplaceFacts> = {
     await onEach(
       staying.filter((host) => !waiting.includes(host)),
       async (host) => {
-        if (stopped[host.spec.name]) await besideDeadMan(context, host, putBack(context, host.spec))
-        await besideDeadMan(context, host, startAsBefore(context, host.spec))
+        if (stopped[host.spec.name]) await decision.besideSwitch(host, putBack(context, host.spec))
+        await decision.besideSwitch(host, startAsBefore(context, host.spec))
       },
     )
     await onEach(staying, (host) => runOk(context, host, endDeadMan(host.spec)))
@@ -50,7 +51,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
   verify: async (context, measured) => {
     const times = context.facts.settle?.times ?? 0
     const waiting = (await waitingNow(context)).map(({ spec }) => spec.name)
-    const decision = await decisionNow(context)
+    const decision = await decisionOf(context).read()
     if (decision === 'open') return notYet(`${context.source.spec.name}: the decision is still open`)
     if (decision === 'committed')
       return done({ isOver: true, over: [...new Set([context.source.spec.name, ...waiting])], times })

@@ -1,8 +1,9 @@
 import { seenUp } from '../../../cluster/start.ts'
-import { disarmDeadMan, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
-import { onEach, runOk, stuck } from '../../../step-kit/run-command.ts'
+import { fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
+import { onEach, runOk } from '../../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../../step-kit/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
+import { decisionOf } from './decision.ts'
 import { hostsThat, named, type ReplaceContext, sidesOf, waitingIn } from './sides.ts'
 import { takeNew } from './swap.ts'
 
@@ -21,10 +22,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
     const others = hostsThat(context, 'stays').filter((host) => host !== context.source)
     const has = ({ spec }: Host) => full.includes(spec.name)
     // A member without the last block could win the votes of the waiting ones.
-    await stayDown(
-      context,
-      others.filter((host) => !has(host)),
-    )
+    await decisionOf(context).disarm(others.filter((host) => !has(host)))
     const waiting = others.filter(has).slice(0, count)
     await onEach(waiting, async (host) => {
       const { spec } = host
@@ -47,19 +45,6 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
       ? notYet(`too few members wait: ${waits.join(', ')}`)
       : done({ waits })
   },
-}
-
-/**
- * Ends the dead-man switches of these members for good, so that only evha or the next command starts them. Throws when
- * one has acted.
- */
-export async function stayDown(context: ReplaceContext, members: readonly Host[]): Promise<void> {
-  const said = await onEach(members, (host) =>
-    runOk(context, host, disarmDeadMan(host.spec, fencingToken(context), 'nothing')),
-  )
-  if (context.dryRun) return
-  const acted = Object.keys(said).filter((name) => said[name] !== 'armed')
-  if (acted.length > 0) throw stuck(`${acted.join(', ')}: its dead-man switch has started it again as it was`)
 }
 
 /** Members that stay, have the last block, and are not needed at first. */

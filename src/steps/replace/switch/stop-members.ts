@@ -1,10 +1,10 @@
 import { heightOf } from '../../../chain/head.ts'
 import { runbookRoute, whileDaAnswers } from '../../../chain/needs-da.ts'
 import { offlineHeight } from '../../../chain/offline-height.ts'
+import { holdMembers } from '../../../cluster/stop/all.ts'
 import { deadManWasFirst, fencingToken, whileArmed } from '../../../host/dead-man/commands.ts'
 import { storeTree } from '../../../host/files/tree.ts'
 import { highestInRaftLogOf, isRaftLogReadable } from '../../../host/raft-heights.ts'
-import { askToStop } from '../../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../../host/systemd/unit-state.ts'
 import { syncStore } from '../../../host/transfer/store.ts'
 import { onEach, runCommand, runOk, stuck, until } from '../../../step-kit/run-command.ts'
@@ -14,8 +14,6 @@ import type { ReplaceFacts } from '../facts.ts'
 import { hostsThat, type ReplaceContext, waitingIn } from './sides.ts'
 import { runsAgain, setAside } from './swap.ts'
 
-/** A leader first hands over, for up to 3 s; the rest takes up to 10 s (node.md: Stop). */
-const stopTimeoutMs = 20_000
 /** How long to wait for a block on a slow chain. */
 const freshWaitMaxMs = 3_000
 
@@ -27,6 +25,7 @@ const freshWaitMaxMs = 3_000
 export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
   name: 'stopMembers',
   plan: ({ runbook }) => [
+    'on each member that stays: refuse every start of its unit',
     ...holdInWords(runbook),
     'right after a block stop all members that stay, check that they have stopped, and read the last block of each store and each Raft log',
     'set their Raft directories aside: none of them can start until the old or the new member list is chosen',
@@ -43,11 +42,12 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     const key = fencingToken(context)
     const pace = fact(context, 'check')
     const starters = { hosts: staying, routeOf: runbookRoute, answerMs: pace.daAnswerMs }
+    const stop = await holdMembers(context, staying, 'replace', { key, hosts: staying })
     await whileDaAnswers(context, starters, (confirmDa) =>
       withoutIntake(context, { who: staying, pace, until: 'empty' }, async () => {
         await freshBlock(context, staying)
         await confirmDa()
-        await stopAll(context, staying)
+        await stop()
       }),
     )
     const [stores, logs] = await Promise.all([
@@ -99,17 +99,6 @@ async function lastLogged(context: ReplaceContext, host: Host): Promise<number> 
   // A dry run has stopped no node, so the log may be written meanwhile.
   if (logged === null && !context.dryRun) throw logUnread(host)
   return logged ?? Number.NaN
-}
-
-async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promise<void> {
-  const key = fencingToken(context)
-  await onEach(staying, ({ spec, remote }) =>
-    runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
-  )
-  const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50, dryRun: true }, async () =>
-    (await stillUp(context, staying)).length === 0 ? true : null,
-  )
-  if (down === null) throw stuck(`${(await stillUp(context, staying)).join(', ')}: the node does not stop`)
 }
 
 async function stillUp(context: ReplaceContext, hosts: readonly Host[]): Promise<readonly string[]> {

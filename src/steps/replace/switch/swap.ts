@@ -1,5 +1,6 @@
 import { type Command, changes, script, sh } from '../../../base/command.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
+import { afterRelease } from '../../../host/fence/hold.ts'
 import { stampFile } from '../../../host/files/stamp.ts'
 import { type Restoring, restoreTried } from '../../../host/start-files/start-files.ts'
 import { startAgain } from '../../../host/systemd/systemd.ts'
@@ -63,7 +64,7 @@ export const takeNew = (context: ReplaceContext, spec: NodeSpec, from: NodeSpec,
     }),
     { timeoutMs: 120_000 },
   )
-  return restoreTried(context, spec, newList, take)
+  return restoreTried(context, spec, newList, afterRelease(spec, 'replace', take))
 }
 
 export const takeNext = (context: ReplaceContext, spec: NodeSpec): Command =>
@@ -99,4 +100,4 @@ sync "\${raft%/*}"`,
 }
 
 export const startAsBefore = (context: ReplaceContext, spec: NodeSpec): Command =>
-  restoreTried(context, spec, oldList, startAgain(spec.unit))
+  restoreTried(context, spec, oldList, afterRelease(spec, 'replace', startAgain(spec.unit)))

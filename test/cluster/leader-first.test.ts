@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { leaderFirst } from '../../../../src/cluster/single/leader-first.ts'
-import type { Host, StepContext } from '../../../../src/step-kit/step.ts'
+import { leaderFirst } from '../../src/cluster/stop/leader-first.ts'
+import type { Host, StepContext } from '../../src/step-kit/step.ts'
 
 /** Each host needs this long before its signal, and a node ends this long after it. */
 const prepareMs = 300

@@ -1,12 +1,12 @@
 // A build that computes another state must execute no block that the former build has executed on another member.
 
-import { advice, cited } from '../base/advice.ts'
-import { heightOf } from '../chain/head.ts'
-import { guardStatusOn } from '../host/guard/guard-status.ts'
-import { holdBarriers } from '../host/guard/member-guard.ts'
-import { onEach, orNull, runCommand, runOk, stuck, until } from '../step-kit/run-command.ts'
-import type { Host, NodesContext } from '../step-kit/step.ts'
-import { stopForGood } from './stop.ts'
+import { advice, cited } from '../../base/advice.ts'
+import { heightOf } from '../../chain/head.ts'
+import { guardStatusOn } from '../../host/guard/guard-status.ts'
+import { holdBarriers } from '../../host/guard/member-guard.ts'
+import { orNull, runCommand, runOk, stuck, until } from '../../step-kit/run-command.ts'
+import type { Host, NodesContext } from '../../step-kit/step.ts'
+import type { StopMembers } from './all.ts'
 
 /** A leader may be caught between its two barriers, where its log does not show whether it executes a block. */
 const attemptsMax = 8
@@ -22,7 +22,11 @@ async function commonHeight(context: NodesContext): Promise<number | null> {
 }
 
 /** Stops all members, and returns the height that all of them had just before. The caller compares it with their Raft logs. */
-export async function stopAtOneHeight(context: NodesContext, leader: Host): Promise<number> {
+export async function stopAtOneHeight(
+  context: NodesContext,
+  leader: Host,
+  stop: StopMembers,
+): Promise<number> {
   const isGuarded = (await guardStatusOn(context, leader)).silentMs !== null
   const equal = () =>
     until(context, { timeoutMs: equalMaxMs, everyMs: 50, dryRun: 0 }, () => commonHeight(context))
@@ -36,7 +40,7 @@ export async function stopAtOneHeight(context: NodesContext, leader: Host): Prom
         !isGuarded ||
         Number((await runCommand(context, leader, hold('executed'))).stdout) === height
       if (height !== null && (await isBetween())) {
-        await onEach(context.nodes, (host) => stopForGood(context, host))
+        await stop()
         return height
       }
     } finally {
