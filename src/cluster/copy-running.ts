@@ -37,33 +37,25 @@ export async function goodFollower(context: CopyContext, members: readonly Host[
   return good.host
 }
 
-/** The copy goes from that node to these alone. */
-const between = (context: CopyContext, good: Host, to: readonly Host[]): CopyContext => ({
-  ...context,
-  source: good,
-  peers: to,
-  nodes: [good, ...to],
-})
-
 /** Copies the store of a running member to hosts whose nodes are stopped, in passes until one is short. Returns the bytes that were moved. */
 export async function copyRunning(context: CopyContext, good: Host, to: readonly Host[]): Promise<number> {
-  const scene = between(context, good, to)
+  const copy = { ...context, from: good, to }
   const tree = {
     // A dry run takes no snapshot, so the store stands for it.
     on: (host: Host) => (host === good && !context.dryRun ? snapshotTree(host.spec) : storeTree(host.spec)),
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
-  const timeoutMs = passTimeoutMs(scene, { source: 'resting', tree })
+  const timeoutMs = passTimeoutMs(copy, { source: 'resting', tree })
   const names = to.map(({ spec }) => spec.name).join(', ')
   // Read before the copy, so that it is not ahead of the copied store.
   const start = await startHeightFor(context, good)
   await onEach(to, (host) => runOk(context, host, setStartHeight(host.spec, start)))
   let bytes = 0
   try {
-    await withDirectCopy(scene, timeoutMs * passesMax, async (ways) => {
+    await withDirectCopy(copy, timeoutMs * passesMax, async (ways) => {
       for (let pass = 1; pass <= passesMax; pass++) {
-        const moved = await snapshotPass(scene, good, { tree, ways })
+        const moved = await snapshotPass(copy, { tree, ways })
         context.tell(
           `pass ${pass}: ${moved.files} files, ${sizeInWords(moved.bytes)} from ${good.spec.name} to ${names} in ${(moved.ms / 1_000).toFixed(1)} s`,
           'detail',
@@ -87,6 +79,6 @@ export async function endCopies(
 ): Promise<void> {
   await onEach(good, async (host) => {
     await runOk(context, host, dropSnapshot(host.spec))
-    await closeDirectCopy(between(context, host, to))
+    await closeDirectCopy({ ...context, from: host, to })
   })
 }

@@ -152,6 +152,24 @@ export type AnyStep = Step<string, Record<string, unknown>>
 export const sourceIfThere = ({ nodes, source }: Pick<NodesContext, 'nodes' | 'source'>): Host[] =>
   nodes.filter((host) => host === source)
 
+/** The ends of a copy. */
+export interface Ends {
+  readonly from: Host
+  readonly to: readonly Host[]
+}
+
+export const hostsAt = ({ from, to }: Ends): Host[] => [from, ...to]
+
+/** A migration copies from the single sequencer to all others. */
+export const toPeers = <T extends Pick<StepContext, 'source' | 'peers'>>(context: T): T & Ends => ({
+  ...context,
+  from: context.source,
+  to: context.peers,
+})
+
+/** A step's context for a copy. It has no other hosts than the ends, so that no copy can take the run's source for its own. */
+export type Between<F> = Omit<StepContext<F>, 'source' | 'peers' | 'nodes'> & Ends
+
 /** The same context with only some of its nodes. */
 export function onlyNodes<T extends Pick<StepContext, 'nodes' | 'peers'>>(
   context: T,

@@ -1,4 +1,5 @@
 // Hosts that are directories of this machine, each with its own real sshd and login.
+
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
@@ -12,6 +13,7 @@ import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { realOps } from '../../src/run/state/remote-ops.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
 import type { Host, StepContext } from '../../src/step-kit/step.ts'
+import { toPeers } from '../../src/step-kit/step.ts'
 import { makeKey, type Sshd, startSshd } from './openssh.ts'
 
 interface Ground {
@@ -55,9 +57,9 @@ export async function seed(nodes?: readonly Host[], more: Partial<StepContext> =
     peers: all.slice(1),
     ...more,
   }
-  const ways = directWays(context, 60)
-  const { bytes } = await copyPass(context, { source: 'hot', ways })
-  await closeDirectCopy(context)
+  const ways = directWays(toPeers(context), 60)
+  const { bytes } = await copyPass(toPeers(context), { source: 'hot', ways })
+  await closeDirectCopy(toPeers(context))
   return bytes
 }
 

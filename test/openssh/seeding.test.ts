@@ -21,6 +21,7 @@ import { knockAnswer } from '../../src/host/transfer/run-key.ts'
 import { CommandRecorder, dryRun, dryRunContext } from '../../src/operate/plan/command-recorder.ts'
 import type { Finished } from '../../src/remote/remote.ts'
 import type { Host } from '../../src/step-kit/step.ts'
+import { toPeers } from '../../src/step-kit/step.ts'
 import { takesAll } from '../samples.ts'
 import { noSshd } from './openssh.ts'
 import { expectEqualStores, ground, seed, useGround, withoutSystemd } from './seeding-ground.ts'
@@ -49,11 +50,11 @@ describe.skipIf(noSshd !== undefined)(
           { encoding: 'utf8' },
         )
       const before = logins()
-      const ways = directWays(ground.context, 60)
-      await copyPass(ground.context, { source: 'hot', ways })
+      const ways = directWays(toPeers(ground.context), 60)
+      await copyPass(toPeers(ground.context), { source: 'hot', ways })
       for (const fill of ['a', 'b']) {
         writeFileSync(join(ground.data('node-1'), 'testapp', `${fill}.sst`), fill)
-        await copyPass(ground.context, {
+        await copyPass(toPeers(ground.context), {
           source: 'hot',
           ways: { ...ways, open: () => ways.open(worthBytes) },
         })
@@ -63,7 +64,7 @@ describe.skipIf(noSshd !== undefined)(
       expect(ground.told).toEqual(['node-1 sends straight to node-2, node-3'])
       expect(logins().map((count, k) => count - (before[k] ?? 0))).toEqual([0, 1, 1])
       expect(connections()).not.toBe('')
-      await closeDirectCopy(ground.context)
+      await closeDirectCopy(toPeers(ground.context))
       await expect.poll(connections).toBe('')
     })
 
@@ -167,11 +168,11 @@ describe.skipIf(noSshd !== undefined)(
         const passes = async (via: 'direct' | 'relay', signal: AbortSignal) => {
           const runbook = { ...ground.context.runbook, copy: { ...ground.context.runbook.copy, via } }
           const context = { ...ground.context, runbook, signal }
-          const ways = directWays(context, 60)
+          const ways = directWays(toPeers(context), 60)
           try {
-            return (await copyPass(context, { source: 'hot', ways })).bytes
+            return (await copyPass(toPeers(context), { source: 'hot', ways })).bytes
           } finally {
-            await closeDirectCopy({ ...context, signal: ground.context.signal })
+            await closeDirectCopy(toPeers({ ...context, signal: ground.context.signal }))
           }
         }
         const stop = new AbortController()
@@ -194,8 +195,8 @@ describe.skipIf(noSshd !== undefined)(
       const nodes = dryRun(ground.context.nodes, paper)
       const source = nodes[0] as Host
       const context = dryRunContext({ ...ground.context, nodes, source, peers: nodes.slice(1) }, paper)
-      await copyPass(context, { source: 'hot', ways: directWays(context, 60) })
-      await closeDirectCopy(context)
+      await copyPass(toPeers(context), { source: 'hot', ways: directWays(toPeers(context), 60) })
+      await closeDirectCopy(toPeers(context))
       const printed = paper.take().map(({ host, says }) => `${host}: ${says}`)
       expect(printed).toEqual(
         expect.arrayContaining([
@@ -213,7 +214,7 @@ describe.skipIf(noSshd !== undefined)(
 
     test('the key opens only a stream into the store, and only from the source', async () => {
       const { source } = ground.context
-      const way = (await directWays(ground.context, 60).open(1)).get(ground.context.peers[0] as Host)
+      const way = (await directWays(toPeers(ground.context), 60).open(1)).get(ground.context.peers[0] as Host)
       const ssh = async (...words: string[]) => {
         const misuse = script(
           'cd "$1"; shift; exec timeout 3 ssh -F /dev/null -i key -l "$1" -p "$2" -o BatchMode=yes -o HostKeyAlias=node-2 -o UserKnownHostsFile=known_hosts "$3" -b "$4" 127.0.0.12 "$5" < /dev/null',
@@ -250,7 +251,7 @@ describe.skipIf(noSshd !== undefined)(
       const forwarded = await ssh(`-W127.0.0.11:${port}`, '127.0.0.11', '')
       expect(forwarded.stdout).toBe('')
       expect(forwarded.exitCode).not.toBe(0)
-      await closeDirectCopy(ground.context)
+      await closeDirectCopy(toPeers(ground.context))
       expect(ground.keys('node-2')).not.toContain('evha seed')
     })
   },

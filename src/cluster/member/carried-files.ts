@@ -10,7 +10,7 @@ import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, type Finding } from '../../step-kit/finding.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../step-kit/step.ts'
+import type { Between, CommonContext, Host } from '../../step-kit/step.ts'
 import { secretCopy } from '../keys/secret-copy.ts'
 
 /** Each file is a round trip of its own. */
@@ -36,11 +36,11 @@ export const carriedBy = (node: StartedNode, own: NodeSpec) =>
 
 /** Copies a secret file of the source to each peer that lacks it; a peer's own file stays. */
 export async function copyWhereMissing(
-  context: StepContext<MemberFacts>,
+  context: Between<MemberFacts>,
   name: string,
   pathOn: (spec: NodeSpec) => string,
 ): Promise<void> {
-  const { source, peers } = context
+  const { from: source, to: peers } = context
   const isThere = await onEach(peers, (host) => fileExists(context, host, pathOn(host.spec)))
   const lacking = peers.filter(({ spec }) => isThere[spec.name] !== true)
   if (lacking.length === 0) return
@@ -53,8 +53,8 @@ export async function copyWhereMissing(
 }
 
 /** Copies the source's files. A passphrase needs the runbook's leave. */
-export async function copyCarried(context: StepContext<MemberFacts>): Promise<void> {
-  const { source, runbook } = context
+export async function copyCarried(context: Between<MemberFacts>): Promise<void> {
+  const { from: source, runbook } = context
   for (const { key, pathOn } of carriedBy(await readNodeFiles(context, source), source.spec)) {
     if (key === signerPassphraseKey && runbook.copy.passphrase !== true) continue
     const path = pathOn(source.spec)

@@ -6,7 +6,7 @@ import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
 import { sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
-import { fact, type Host, type StepContext } from '../../step-kit/step.ts'
+import { type Between, fact, type Host, hostsAt } from '../../step-kit/step.ts'
 import { copiedDir } from '../keys/marks.ts'
 import { copyCarried, copyWhereMissing } from './carried-files.ts'
 import { kmsFilesOf } from './install-container.ts'
@@ -20,16 +20,19 @@ interface MissingFile {
 
 /** The environment files that the members' unit needs and a peer lacks; a peer's own file stays. */
 export async function environmentLacking(
-  context: StepContext<MemberFacts>,
+  context: Between<MemberFacts>,
   unit: Unit,
 ): Promise<readonly MissingFile[]> {
-  const paths = [...environmentFiles(unit).map(({ path }) => path), ...(await kmsFilesOf(context, unit))]
+  const paths = [
+    ...environmentFiles(unit).map(({ path }) => path),
+    ...(await kmsFilesOf(context, context.from, unit)),
+  ]
   if (paths.length === 0) return []
-  const found = await onEach(context.nodes, async (host) =>
+  const found = await onEach(hostsAt(context), async (host) =>
     readDigests(await runOk(context, host, digests(paths))),
   )
-  const here = found[context.source.spec.name] ?? new Map<string, string>()
-  return context.peers.flatMap((peer) =>
+  const here = found[context.from.spec.name] ?? new Map<string, string>()
+  return context.to.flatMap((peer) =>
     [...here]
       .filter(([path]) => found[peer.spec.name]?.has(path) === false)
       .map(([path, sha256]) => ({ peer, path, sha256 })),
@@ -37,8 +40,8 @@ export async function environmentLacking(
 }
 
 /** Environment files are copied with owner and mode, because they may hold secrets. The files that settings name follow. */
-export async function copyEnvironment(context: StepContext<MemberFacts>, unit: Unit): Promise<void> {
-  const { source } = context
+export async function copyEnvironment(context: Between<MemberFacts>, unit: Unit): Promise<void> {
+  const { from: source } = context
   const lacking = await environmentLacking(context, unit)
   for (const path of new Set(lacking.map((one) => one.path))) {
     const [mode = '', owner = ''] = (await runOk(context, source, modeAndOwner(path))).split(' ')
@@ -59,10 +62,10 @@ export async function copyEnvironment(context: StepContext<MemberFacts>, unit: U
 }
 
 /** Copies the source's passphrase to each peer that lacks it, when the runbook allows that. */
-export async function copyPassphrase(context: StepContext<MemberFacts>): Promise<void> {
+export async function copyPassphrase(context: Between<MemberFacts>): Promise<void> {
   if (context.runbook.copy.passphrase !== true) return
   const pathOn = (spec: NodeSpec) => passphraseFileOf(spec, fact(context, 'check').passphraseFile)
-  if (pathOn(context.source.spec) !== '') await copyWhereMissing(context, 'the passphrase', pathOn)
+  if (pathOn(context.from.spec) !== '') await copyWhereMissing(context, 'the passphrase', pathOn)
 }
 
 export const modeAndOwner = (path: string) =>

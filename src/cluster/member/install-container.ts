@@ -33,19 +33,20 @@ import { type CommonContext, fact, type Host, type StepContext } from '../../ste
 /** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
 export async function installContainer(
   context: StepContext<MemberFacts>,
+  source: Host,
   peer: Host,
   unit: Unit,
 ): Promise<void> {
   const { spec } = peer
-  const image = await pinSourceImage(context, context.source)
-  await bringImage(context, context.source, peer, image)
+  const image = await pinSourceImage(context, source)
+  await bringImage(context, source, peer, image)
   const files = [
     passphraseFileOf(spec, fact(context, 'check').passphraseFile),
     spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
-    ...(await kmsFilesOf(context, unit)),
-    ...carriedPaths(await readNodeFiles(context, context.source), spec).map(({ path }) => path),
+    ...(await kmsFilesOf(context, source, unit)),
+    ...carriedPaths(await readNodeFiles(context, source), spec).map(({ path }) => path),
   ]
-  const kept = await keptOnSource(context)
+  const kept = await keptOn(context, source)
   const text = composeFile(image, spec, files.filter(Boolean), kept)
   await installInOrder(context, peer, [
     { path: spec.binary, text: launcherText(), mode: 0o755, owner: '' },
@@ -58,15 +59,15 @@ export async function installContainer(
   ])
 }
 
-async function keptOnSource(context: StepContext<MemberFacts>): Promise<KeptSettings> {
-  const { compose } = containerFiles(containerDir(context.source.spec))
-  return keptIn(await runOk(context, context.source, readSecretFile(compose)))
+async function keptOn(context: CommonContext, source: Host): Promise<KeptSettings> {
+  const { compose } = containerFiles(containerDir(source.spec))
+  return keptIn(await runOk(context, source, readSecretFile(compose)))
 }
 
 /** The files with the credentials of a KMS that the source's container reads; none without a container. */
-export async function kmsFilesOf(context: StepContext<MemberFacts>, unit: Unit): Promise<string[]> {
-  if (context.source.spec.kms === undefined || !holdsContainer(unit)) return []
-  const variables = Object.entries((await keptOnSource(context))['environment'] ?? {})
+export async function kmsFilesOf(context: CommonContext, source: Host, unit: Unit): Promise<string[]> {
+  if (source.spec.kms === undefined || !holdsContainer(unit)) return []
+  const variables = Object.entries((await keptOn(context, source))['environment'] ?? {})
   return [
     ...variables.flatMap(([name, path]) => (name in kmsFileVariables ? [String(path)] : [])),
     ...nodeCommand(unit).flags.flatMap(({ name, value }) => (name.endsWith(kmsFileKey) ? [value] : [])),

@@ -27,18 +27,18 @@ type Context = StepContext<MemberFacts>
  * permit's drop-in comes first, so that nothing can start the node before it gets a permit.
  */
 export async function installMember(context: Context, good: Host, host: Host): Promise<void> {
-  const scene = { ...context, source: good, peers: [host], nodes: [good, host] }
+  const copy = { ...context, from: good, to: [host] }
   const files = await readNodeFiles(context, good)
   const { unit } = files
   const { spec } = host
-  await installBase(scene, host)
+  await installBase(context, host)
   await (isContained(spec, unit)
-    ? installContainer(scene, host, unit)
-    : installBinary(scene, scene.source, host, fact(scene, 'check').binarySha256))
-  await installClient(scene, good, host, unit)
-  await copyEnvironment(scene, unit)
-  await copyPassphrase(scene)
-  await installFiles(scene, good, host)
+    ? installContainer(context, good, host, unit)
+    : installBinary(context, good, host, fact(context, 'check').binarySha256))
+  await installClient(context, good, host, unit)
+  await copyEnvironment(copy, unit)
+  await copyPassphrase(copy)
+  await installFiles(context, good, host)
   // A dry run has installed no file.
   const configText = context.dryRun ? '' : await runOk(context, host, readSecretFile(configPath(spec)))
   // The host may have kept its evnode.yaml, and the unit must fit that one.

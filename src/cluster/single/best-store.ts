@@ -30,13 +30,17 @@ const placeTree = (spec: NodeSpec): Tree => ({
 })
 
 /** Copies the files in which the store of `best` differs from the source's to the place beside it. */
-export async function stageBestStore(context: CopyContext, best: Host, says: string): Promise<void> {
-  const { source } = context
+export async function stageBestStore(
+  context: CopyContext,
+  best: Host,
+  source: Host,
+  says: string,
+): Promise<void> {
   const { spec } = source
   const user = serviceUser(context, spec)
-  const scene = { ...context, source: best, peers: [source], nodes: [best, source] }
+  const copy = { ...context, from: best, to: [source] }
   const still = { source: 'still' } as const
-  const listed = await readAllDigests(scene, still, await listStores(scene, scene.nodes, still))
+  const listed = await readAllDigests(copy, still, await listStores(copy, [best, source], still))
   const there = listed[best.spec.name]?.manifest ?? new Map()
   const { toRemove } = difference(there, listed[spec.name]?.manifest ?? new Map())
   await runOk(context, source, makePlace(spec, user, toRemove))
@@ -45,7 +49,7 @@ export async function stageBestStore(context: CopyContext, best: Host, says: str
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
-  await copyPass(scene, { source: 'still', tree, listed })
+  await copyPass(copy, { source: 'still', tree, listed })
   await runOk(context, source, markComplete(spec, user, says))
 }
 

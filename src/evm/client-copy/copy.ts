@@ -197,18 +197,9 @@ async function copyTo(
   if (context.dryRun) return printCopy(context, peers, options)
   if (donor !== null) {
     context.tell(`${namesOf(peers)}: copying ${donorInWords(context, donor)}`)
-    const scene = {
-      ...context,
-      source: donor.host,
-      peers: hostsOf(peers),
-      nodes: [donor.host, ...hostsOf(peers)],
-    }
-    return copyFromDonor(scene, donor, options.tree)
+    return copyFromDonor(context, donor, hostsOf(peers), options.tree)
   }
-  const bytes = await copyUntilEqual(
-    { ...context, nodes: [context.source, ...hostsOf(peers)], peers: hostsOf(peers) },
-    options,
-  )
+  const bytes = await copyUntilEqual(context, hostsOf(peers), options)
   const after = await restNow(context)
   if (after.seen === before.seen) return bytes
   throw torn(context, `${fromOf(context)} changed while it was copied: such a copy of a database is torn`)
@@ -219,25 +210,28 @@ async function printCopy(
   peers: readonly CopyPeer[],
   options: StoreOptions,
 ): Promise<number> {
-  const timeoutMs = passTimeoutMs(context, options)
+  const timeoutMs = passTimeoutMs({ ...context, from: context.source, to: hostsOf(peers) }, options)
   await onEachOf(peers, ({ peer, client }) =>
     runOk(context, peer, unpackStore(growingTree(client), { owner: '', timeoutMs })),
   )
   return 0
 }
 
-async function copyUntilEqual(context: StepContext, options: StoreOptions): Promise<number> {
+async function copyUntilEqual(
+  context: StepContext,
+  to: readonly Host[],
+  options: StoreOptions,
+): Promise<number> {
+  const copy = { ...context, from: context.source, to }
   const startedMs = context.now()
-  return withDirectCopy(context, passTimeoutMs(context, options) * passesMax, async (ways) => {
+  return withDirectCopy(copy, passTimeoutMs(copy, options) * passesMax, async (ways) => {
     let bytes = 0
     for (let passed = 0; passed < passesMax; passed++) {
-      const pass = await copyPass(context, { ...options, ways })
+      const pass = await copyPass(copy, { ...options, ways })
       bytes += pass.bytes
       if (pass.files > 0) continue
       const seconds = ((context.now() - startedMs) / 1_000).toFixed(1)
-      context.tell(
-        `the data of ${context.peers.length} execution clients: ${sizeInWords(bytes)} in ${seconds} s`,
-      )
+      context.tell(`the data of ${to.length} execution clients: ${sizeInWords(bytes)} in ${seconds} s`)
       return bytes
     }
     throw torn(context, `after ${passesMax} passes the copies of ${fromOf(context)} still differ from it`)

@@ -8,7 +8,7 @@ import { duration } from '../../base/time-words.ts'
 import { ChunkedFile } from '../../host/copy/changed-chunks.ts'
 import type { DirectWays } from '../../host/copy/direct-ways.ts'
 import { withDirectCopy } from '../../host/copy/direct-ways.ts'
-import { type CopyContext, type OtherTree, passTimeoutMs } from '../../host/copy/store-list.ts'
+import { type Copy, type CopyContext, type OtherTree, passTimeoutMs } from '../../host/copy/store-list.ts'
 import { copyPass, type PassOptions } from '../../host/copy/store-pass.ts'
 import { listFiles } from '../../host/listing/list-files.ts'
 import { type Listed, readListed } from '../../host/listing/manifest.ts'
@@ -38,12 +38,18 @@ const busyNames = ({ manifest, seconds }: Listed): string[] =>
     return name === 'mdbx.dat' || (isBusy && !/rocksdb\/|chaindata\/[^/]*$/.test(path)) ? name : []
   })
 
-/** `context.source` is the donor's host. Returns the bytes that were moved. */
-export async function copyFromDonor(given: CopyContext, donor: Donor, tree: OtherTree): Promise<number> {
+/** Returns the bytes that were moved. */
+export async function copyFromDonor(
+  step: CopyContext,
+  donor: Donor,
+  to: readonly Host[],
+  tree: OtherTree,
+): Promise<number> {
+  const given = { ...step, from: donor.host, to }
   // A pass is of no use once its pause has ended.
   const pauseEnd = new AbortController()
   const context = { ...given, signal: AbortSignal.any([given.signal, pauseEnd.signal]) }
-  const { source } = context
+  const source = donor.host
   const list = async () =>
     readListed(await runOk(context, source, listFiles(tree.on(source), { running: true })))
   const busy = busyNames(await list())
@@ -97,8 +103,8 @@ export async function copyFromDonor(given: CopyContext, donor: Donor, tree: Othe
 const pausesNoClient = advice`${cited('abort')}; then ${snapshotCure}. Or ${cited('resume')} when the chain is less busy`
 
 /** Repeats a pass, which returns its bytes. Throws unless the last one is short enough for the pause. */
-export async function untilShortPass(context: CopyContext, pass: () => Promise<number>): Promise<void> {
-  const { name } = context.source.spec
+export async function untilShortPass(context: Copy, pass: () => Promise<number>): Promise<void> {
+  const { name } = context.from.spec
   const passes: HotPass[] = []
   for (;;) {
     const beganMs = context.now()

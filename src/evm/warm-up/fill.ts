@@ -42,15 +42,15 @@ export async function fillStores(context: ClientContext, peers: readonly Host[])
   )
   await onEach(peers, (peer) => stopFullNode(context, peer))
   await installSeeds(context, peers)
-  const scene = { ...context, peers, nodes: [source, ...peers] }
+  const copy = { ...context, from: source, to: peers }
   const tree = {
     on: (host: Host) => (host === source ? snapshotTree(host.spec) : fullNodeTree(host)),
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
-  await withDirectCopy(scene, passTimeoutMs(scene, { source: 'resting', tree }), async (ways) => {
+  await withDirectCopy(copy, passTimeoutMs(copy, { source: 'resting', tree }), async (ways) => {
     try {
-      await snapshotPass(scene, source, { tree, ways })
+      await snapshotPass(copy, { tree, ways })
     } finally {
       await dropHalfFilled(context)
     }

@@ -4,7 +4,7 @@ import { changes, reads, script, sh } from '../../base/command.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
 import type { Host } from '../../step-kit/step.ts'
 import { inspectLargeFile, packRanges, readLargeFile } from '../transfer/large-files.ts'
-import { type CopyContext, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
+import { type Copy, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
 import type { PassOptions } from './store-pass.ts'
 import { move, ownerOn, streamsOf } from './store-stream.ts'
 
@@ -28,19 +28,19 @@ function runsOf(chunks: readonly number[]): [number, number][] {
 }
 
 export class ChunkedFile {
-  readonly #context: CopyContext
+  readonly #context: Copy
   readonly #path: string
   readonly #there = new Map<Host, Sums>()
   #size = 0
 
-  constructor(context: CopyContext, path: string) {
+  constructor(context: Copy, path: string) {
     this.#context = context
     this.#path = path
   }
 
   /** `isEqual`: each peer has read back what the source had. That proves the copy only if the source was at rest. */
   async pass(options: PassOptions, size: number): Promise<{ bytes: number; isEqual: boolean }> {
-    const { source, peers } = this.#context
+    const { from: source, to: peers } = this.#context
     await onEach(peers, (peer) => this.#resize(options, peer, size))
     const withData = await Promise.all([source, ...peers].map((host) => this.#withData(options, host, size)))
     const chunks = [...new Set(withData.flat())].sort((a, b) => a - b)
@@ -126,9 +126,9 @@ export class ChunkedFile {
     const bytes = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
     const timeoutMs = timeoutFor(context, bytes, options.source)
     const pack = packRanges(
-      treeOn(options, context.source),
+      treeOn(options, context.from),
       path,
-      { ranges, gently: options.source !== 'still', user: ownerOn(context, options, context.source) },
+      { ranges, gently: options.source !== 'still', user: ownerOn(context, options, context.from) },
       timeoutMs,
     )
     const write = (peer: Host) =>
@@ -145,7 +145,7 @@ done`,
         path,
         ...ranges.map(({ from, to }) => `${from}+${to - from}`),
       )
-    const to = context.peers.map((peer) => ({ peer, change: { toCopy: [path], toRemove: [] } }))
+    const to = context.to.map((peer) => ({ peer, change: { toCopy: [path], toRemove: [] } }))
     for (const stream of streamsOf(
       { paths: [path], to, bytes },
       (await options.ways?.open(bytes)) ?? new Map(),
@@ -156,7 +156,7 @@ done`,
       )
       for (const { peer, why } of lost) options.ways?.lose(peer, why)
     }
-    await onEach(context.peers, (peer) => this.#read(options, peer, chunks, this.#sumsOn(peer)))
+    await onEach(context.to, (peer) => this.#read(options, peer, chunks, this.#sumsOn(peer)))
     return bytes * to.length
   }
 }

@@ -14,7 +14,7 @@ import {
   removeKey,
   revokeKey,
 } from '../transfer/run-key.ts'
-import type { CopyContext } from './store-list.ts'
+import type { Copy } from './store-list.ts'
 
 /** Less than this, to all peers together, goes through the workstation: a key of its own is not worth it. */
 export const worthBytes = 64 * 1024 * 1024
@@ -31,7 +31,7 @@ export interface DirectWays {
 }
 
 /** `secondsMax` is how long the passes may take in all. */
-export function directWays(context: CopyContext, secondsMax: number): DirectWays {
+export function directWays(context: Copy, secondsMax: number): DirectWays {
   const { via } = context.runbook.copy
   let opened: Promise<Map<Host, PeerTarget>> | null = null
   let passes = 0
@@ -54,7 +54,7 @@ export function directWays(context: CopyContext, secondsMax: number): DirectWays
 
 /** Does `work` with such ways. Afterwards their key is gone from all hosts, or this throws. */
 export async function withDirectCopy<T>(
-  context: CopyContext,
+  context: Copy,
   msMax: number,
   work: (ways: DirectWays) => Promise<T>,
 ): Promise<T> {
@@ -68,14 +68,14 @@ export async function withDirectCopy<T>(
 }
 
 /** Removes the run's key and its lines from all hosts, also those that a crash left. */
-export async function closeDirectCopy(context: CopyContext): Promise<void> {
+export async function closeDirectCopy(context: Copy): Promise<void> {
   if (context.runbook.copy.via === 'relay') return
-  await onEach(context.peers, (peer) => runOk(context, peer, revokeKey(peer.spec, context.run)))
-  await runOk(context, context.source, removeKey(context.source.spec))
+  await onEach(context.to, (peer) => runOk(context, peer, revokeKey(peer.spec, context.run)))
+  await runOk(context, context.from, removeKey(context.from.spec))
 }
 
-async function openWays(context: CopyContext, secondsMax: number): Promise<Map<Host, PeerTarget>> {
-  const { source, peers, run, dryRun } = context
+async function openWays(context: Copy, secondsMax: number): Promise<Map<Host, PeerTarget>> {
+  const { from: source, to: peers, run, dryRun } = context
   const made = await runCommand(context, source, makeKey(source.spec, run))
   if (made.exitCode !== 0) {
     const why = made.exitCode === noWay.noClient ? 'it has no ssh client' : whyIn(made.stderr)
@@ -133,9 +133,9 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
 }
 
 /** null if the source gets in at the peer with the key, else why not. */
-async function tryLogin(context: CopyContext, way: PeerTarget): Promise<WhyNot | null> {
+async function tryLogin(context: Copy, way: PeerTarget): Promise<WhyNot | null> {
   try {
-    const answer = await runCommand(context, context.source, probeLogin(context.source.spec, way))
+    const answer = await runCommand(context, context.from, probeLogin(context.from.spec, way))
     if (answer.stdout.includes(knockAnswer)) return null
     return new WhyNot(whyIn(answer.stderr) || 'its sshd runs another command for the key')
   } catch (thrown) {
@@ -145,7 +145,7 @@ async function tryLogin(context: CopyContext, way: PeerTarget): Promise<WhyNot |
   }
 }
 
-const relayed = ({ tell, source }: CopyContext, { spec }: Host, why: string) =>
+const relayed = ({ tell, from: source }: Copy, { spec }: Host, why: string) =>
   tell(
     `${spec.name}: ${source.spec.name} cannot reach it directly (${why}); its copy passes through this workstation`,
   )

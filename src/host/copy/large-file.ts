@@ -12,7 +12,7 @@ import { isMostlyHole, partBytes, partOf } from '../transfer/read-parts.ts'
 import { readBehind } from './read-behind.ts'
 import { unlessRemoved, wasRemoved } from './removed-file.ts'
 import { readPartsOn } from './store-digests.ts'
-import { type CopyContext, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
+import { type Copy, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
 import { type CopyOptions, type Lost, type Moved, move, ownerOn, type Stream } from './store-stream.ts'
 
 /**
@@ -32,7 +32,7 @@ type Copied = Pick<Moved, 'bytes' | 'lost'>
 
 /** Copies one large file, unless its database removes it meanwhile. Returns the bytes that were moved to all peers. */
 export async function copyLargeFile(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream,
   file: LargeCopy,
@@ -46,12 +46,12 @@ export async function copyLargeFile(
 
 /** Continues where an interrupted copy has come to on all of these peers. */
 async function copyRanges(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream,
   { path, entry, there }: LargeCopy,
 ): Promise<Copied> {
-  const { source } = context
+  const { from: source } = context
   const part = partOf(path, entry)
   const first = resumeOffset(path, entry, stream.to, there)
   const look = await runOk(context, source, inspectLargeFile(treeOn(options, source), path))

@@ -1,7 +1,7 @@
 import { onEach, runOk } from '../../step-kit/run-command.ts'
 import type { Host } from '../../step-kit/step.ts'
 import { syncStore } from '../transfer/store.ts'
-import { type CopyContext, timeoutFor, treeOn } from './store-list.ts'
+import { type Copy, timeoutFor, treeOn } from './store-list.ts'
 import type { CopyOptions, Stream } from './store-stream.ts'
 
 /**
@@ -9,7 +9,7 @@ import type { CopyOptions, Stream } from './store-stream.ts'
  * awaits this later.
  */
 export function readBehind(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   { to, bytes }: Pick<Stream, 'to' | 'bytes'>,
   read: (host: Host) => Promise<unknown>,
@@ -17,7 +17,7 @@ export function readBehind(
   const ended = options.onReading?.()
   const peers = to.map(({ peer }) => peer)
   const reading = Promise.all([
-    read(context.source),
+    read(context.from),
     onEach(peers, async (peer) => {
       await read(peer)
       await runOk(context, peer, syncStore(treeOn(options, peer), timeoutFor(context, bytes, options.source)))

@@ -1,9 +1,8 @@
 import { advice, thenResume } from '../../base/advice.ts'
 import { runOk, stuck } from '../../step-kit/run-command.ts'
-import type { Host } from '../../step-kit/step.ts'
 import { emptiedIn, takeSnapshot } from '../listing/snapshot.ts'
 import { unitStateOn } from '../systemd/unit-state.ts'
-import type { CopyContext } from './store-list.ts'
+import type { Copy } from './store-list.ts'
 import { copyPass, type Pass, type PassOptions } from './store-pass.ts'
 
 /** A database merges its tables every few hours at most. */
@@ -14,10 +13,10 @@ const takesMax = 5
  * takes the next snapshot and copies the changes.
  */
 export async function snapshotPass(
-  context: CopyContext,
-  from: Host,
+  context: Copy,
   options: Pick<PassOptions, 'tree' | 'ways'>,
 ): Promise<Pass> {
+  const { from } = context
   // Members may run as different users, or some of them in containers.
   const { user } = await unitStateOn(context, from)
   let before: Pass | null = null

@@ -1,6 +1,7 @@
 import { doneWith, isMapped } from '../../evnode/store/store.ts'
 import { onEach, runOk } from '../../step-kit/run-command.ts'
 import type { Host } from '../../step-kit/step.ts'
+import { hostsAt } from '../../step-kit/step.ts'
 import { readFiles } from '../files/read-files.ts'
 import {
   type Listed,
@@ -14,7 +15,7 @@ import { type FileParts, isMostlyHole, partBytes, partOf, readParts } from '../t
 import { PassProgress } from './pass-progress.ts'
 import { unlessRemoved } from './removed-file.ts'
 import {
-  type CopyContext,
+  type Copy,
   digestCacheOf,
   isBesideChain,
   type StoreOptions,
@@ -49,14 +50,16 @@ export function settledIn({ manifest, seconds }: Listed): (path: string) => bool
  * read for that. Files that a peer lacks are copied in any case, and read then.
  */
 export async function readDigestsToCompare(
-  context: CopyContext,
+  context: Copy,
   options: StoreOptions,
   listed: Readonly<Record<string, Listed>>,
   isSettled: (path: string) => boolean,
 ): Promise<Record<string, Manifest>> {
-  const { source, peers, nodes } = context
+  const { from: source, to: peers } = context
   const here = listed[source.spec.name]
-  const manifests = Object.fromEntries(nodes.map(({ spec }) => [spec.name, manifestIn(listed, spec.name)]))
+  const manifests = Object.fromEntries(
+    hostsAt(context).map(({ spec }) => [spec.name, manifestIn(listed, spec.name)]),
+  )
   if (here === undefined || context.dryRun) return manifests
   const sameSize = (path: string, { size }: ManifestEntry) => here.manifest.get(path)?.size === size
   const toRead = new Map<Host, string[]>()
@@ -100,7 +103,7 @@ interface ToRead {
 
 /** Reads these files on a host, which notes their digests, and returns the manifest with them. Files that have vanished are left out. */
 export async function readAndNoteDigests(
-  context: CopyContext,
+  context: Copy,
   host: Host,
   options: StoreOptions,
   { manifest, paths, onBytes }: ToRead,
@@ -110,7 +113,7 @@ export async function readAndNoteDigests(
   const reading = {
     marks: digestCacheOf(context, host, options),
     // A file that a peer lacks is only copied again, but a source that rests must have all of its own.
-    running: host === context.source ? options.source === 'hot' : options.source !== 'still',
+    running: host === context.from ? options.source === 'hot' : options.source !== 'still',
     gently,
   }
   if (context.dryRun) {
@@ -161,7 +164,7 @@ function partsOf(path: string, entry: ManifestEntry, bytesMax: number): FilePart
 
 /** Reads parts of a large file on a host, which notes their digests. */
 export async function readPartsOn(
-  context: CopyContext,
+  context: Copy,
   host: Host,
   options: StoreOptions,
   parts: FileParts,
@@ -194,11 +197,11 @@ export function slicesOf(paths: readonly string[], manifest: Manifest, bytesMax:
 
 /** The same lists with every digest: reads all files that have none. */
 export async function readAllDigests(
-  context: CopyContext,
+  context: Copy,
   options: StoreOptions,
   listed: Readonly<Record<string, Listed>>,
 ): Promise<Record<string, Listed>> {
-  const hosts = context.nodes.filter(({ spec }) => listed[spec.name] !== undefined)
+  const hosts = hostsAt(context).filter(({ spec }) => listed[spec.name] !== undefined)
   return onEach(hosts, async (host) => {
     const list = listed[host.spec.name] ?? { id: '', seconds: 0, manifest: new Map() }
     const paths = unreadIn(list.manifest)

@@ -1,17 +1,18 @@
 import type { NotStarted } from '../../remote/relay.ts'
 import type { Outcome } from '../../remote/remote.ts'
 import { onEach, runCommand, runOk, stuck, whyIn } from '../../step-kit/run-command.ts'
-import { fact, type Host, type StepContext } from '../../step-kit/step.ts'
+import { type Between, fact, type Host, type StepContext } from '../../step-kit/step.ts'
 import { storeTree, type Tree } from '../files/tree.ts'
 import { listFiles } from '../listing/list-files.ts'
 import { type DigestCache, type Listed, readListed } from '../listing/manifest.ts'
 import type { MemberFacts } from '../service-user.ts'
 
-/** The facts that a copy from `source` to `peers` needs, in every procedure. */
+/** The facts that a copy needs, in every procedure. */
 export interface CopyFacts {
   check: MemberFacts['check'] & { readonly dataBytes: number }
 }
 export type CopyContext = StepContext<CopyFacts>
+export type Copy = Between<CopyFacts>
 
 /** Another directory than the store that is copied. */
 export interface OtherTree {
@@ -48,19 +49,19 @@ const kibPerSecondMin = 1024
 const slackMs = 600_000
 
 /** How long a command may take to read or move this many bytes. */
-export function timeoutFor(context: CopyContext, bytes: number, source: StoreOptions['source']): number {
+export function timeoutFor(context: Copy, bytes: number, source: StoreOptions['source']): number {
   const { bandwidthKiBps } = context.runbook.copy
   const isSlow = source !== 'still' && bandwidthKiBps !== undefined
   const kibPerSecond = isSlow ? Math.min(kibPerSecondMin, bandwidthKiBps) : kibPerSecondMin
   // A limit counts what leaves the source, which a copy from host to host does once for each peer.
-  return slackMs + Math.ceil((bytes / 1024 / kibPerSecond) * 1_000 * (isSlow ? context.peers.length : 1))
+  return slackMs + Math.ceil((bytes / 1024 / kibPerSecond) * 1_000 * (isSlow ? context.to.length : 1))
 }
 
 /** How long a whole pass may take. */
-export const passTimeoutMs = (context: CopyContext, options: Pick<StoreOptions, 'source' | 'tree'>): number =>
+export const passTimeoutMs = (context: Copy, options: Pick<StoreOptions, 'source' | 'tree'>): number =>
   timeoutFor(context, options.tree?.bytes ?? fact(context, 'check').dataBytes, options.source)
 
-export function digestCacheOf(context: CopyContext, host: Host, options: StoreOptions): DigestCache {
+export function digestCacheOf(context: Pick<Copy, 'run'>, host: Host, options: StoreOptions): DigestCache {
   const { invocation = '' } = options
   return {
     file: `${host.spec.paths.evha}/runs/${context.run}/${treeOn(options, host).marks}`,
@@ -70,23 +71,23 @@ export function digestCacheOf(context: CopyContext, host: Host, options: StoreOp
 }
 
 /** The node writes into the files that are read. */
-const isRunning = (context: CopyContext, host: Host, { source }: StoreOptions): boolean =>
-  source === 'hot' && host === context.source
+const isRunning = (context: Copy, host: Host, { source }: StoreOptions): boolean =>
+  source === 'hot' && host === context.from
 
 /** The chain runs on this host, so the limits of the runbook count there, and the node comes first. */
-export const isBesideChain = (context: CopyContext, host: Host, { source }: StoreOptions): boolean =>
-  source !== 'still' && host === context.source
+export const isBesideChain = (context: Copy, host: Host, { source }: StoreOptions): boolean =>
+  source !== 'still' && host === context.from
 
 /** What the hosts have, by node name, with the digests that are known; no content is read. */
 export function listStores(
-  context: CopyContext,
+  context: Copy,
   hosts: readonly Host[],
   options: StoreOptions,
 ): Promise<Record<string, Listed>> {
   return onEach(hosts, (host) => listStore(context, host, options))
 }
 
-async function listStore(context: CopyContext, host: Host, options: StoreOptions): Promise<Listed> {
+async function listStore(context: Copy, host: Host, options: StoreOptions): Promise<Listed> {
   const tree = treeOn(options, host)
   const listing = { marks: digestCacheOf(context, host, options), running: isRunning(context, host, options) }
   // Keeping the list changes the host, so a plan prints that command and asks for the list without it.

@@ -1,10 +1,11 @@
 import { isTable } from '../../evnode/store/store.ts'
+import { hostsAt } from '../../step-kit/step.ts'
 import { type Difference, difference, type Listed, type Manifest } from '../listing/manifest.ts'
 import { isPart, partOf } from '../transfer/read-parts.ts'
 import type { DirectWays } from './direct-ways.ts'
 import { PassProgress } from './pass-progress.ts'
 import { bytesOf, readDigestsToCompare, settledIn } from './store-digests.ts'
-import { type CopyContext, listStores, type StoreOptions, treeOn } from './store-list.ts'
+import { type Copy, listStores, type StoreOptions, treeOn } from './store-list.ts'
 import { bytesAlreadyOnPeers, copyPieces } from './store-pieces.ts'
 import { type Changed, dropTooMany, type Group, streamsOf, timesLeaving } from './store-stream.ts'
 
@@ -35,10 +36,10 @@ export interface PassOptions extends StoreOptions {
  * at once, straight from the source or through the workstation. The peer's store is locked while files are written. After an
  * interruption the next pass copies the rest; if a way breaks, the workstation copies the rest.
  */
-export async function copyPass(context: CopyContext, options: PassOptions): Promise<Pass> {
+export async function copyPass(context: Copy, options: PassOptions): Promise<Pass> {
   const startedMs = context.now()
-  const { nodes, source } = context
-  const toList = nodes.filter(({ spec }) => options.listed?.[spec.name] === undefined)
+  const { from: source } = context
+  const toList = hostsAt(context).filter(({ spec }) => options.listed?.[spec.name] === undefined)
   const listed = { ...options.listed, ...(await listStores(context, toList, options)) }
   const ofSource = listed[source.spec.name]
   const isSettled = ofSource === undefined ? () => true : settledIn(ofSource)
@@ -90,13 +91,13 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
 
 /** Groups the peers by the files that they lack, and lists those that have files too many. */
 export function wanted(
-  context: Pick<CopyContext, 'peers'>,
+  context: Pick<Copy, 'to'>,
   here: Manifest,
   manifests: Readonly<Record<string, Manifest>>,
 ) {
   const groups = new Map<string, Omit<Group, 'to'> & { readonly to: Changed[] }>()
   const tooMany: Changed[] = []
-  for (const peer of context.peers) {
+  for (const peer of context.to) {
     const change = withoutBegun(difference(here, manifests[peer.spec.name] ?? new Map()), here)
     if (change.toRemove.length > 0) tooMany.push({ peer, change })
     if (change.toCopy.length === 0) continue

@@ -3,7 +3,7 @@ import { largeFileBytes } from '../transfer/read-parts.ts'
 import { copyLargeFile, resumeOffset, waysTo } from './large-file.ts'
 import { readBehind } from './read-behind.ts'
 import { bytesOf, readAndNoteDigests, slicesOf } from './store-digests.ts'
-import type { CopyContext } from './store-list.ts'
+import type { Copy } from './store-list.ts'
 import { type CopyOptions, copyFiles, type Lost, type Stream } from './store-stream.ts'
 
 /** This much is copied before it is read. Both hosts still have it in memory then, so no disk reads it twice. */
@@ -28,12 +28,12 @@ export interface PiecesMoved {
  * bring it to the disk. The digests are noted, so the next pass and the window need not read these files.
  */
 export async function copyPieces(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream,
   listings: StoreListings,
 ): Promise<PiecesMoved> {
-  const sourceManifest = listings.manifests[context.source.spec.name] ?? new Map()
+  const sourceManifest = listings.manifests[context.from.spec.name] ?? new Map()
   const lost: Lost[] = []
   let [to, bytes, bytesDone] = [stream.to, 0, 0]
   let readingLastPiece: Promise<unknown> = Promise.resolve()
@@ -61,7 +61,7 @@ export async function copyPieces(
     readingLastPiece = readBehind(context, options, { ...piece, to }, (host) =>
       readAndNoteDigests(context, host, options, {
         manifest: sourceManifest,
-        paths: host === context.source ? settled : paths,
+        paths: host === context.from ? settled : paths,
       }),
     )
   }

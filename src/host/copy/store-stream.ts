@@ -9,7 +9,7 @@ import { serviceUser } from '../service-user.ts'
 import { fromInlet, sendOn, sentReader } from '../transfer/direct-stream.ts'
 import type { PeerTarget } from '../transfer/run-key.ts'
 import { dropFromStore, packStore, storeIsLocked, type Unpacking, unpackStore } from '../transfer/store.ts'
-import { type CopyContext, ended, type StoreOptions, timeoutFor, treeOn } from './store-list.ts'
+import { type Copy, ended, type StoreOptions, timeoutFor, treeOn } from './store-list.ts'
 
 /** A peer, and how its store differs from the source's. */
 export interface Changed {
@@ -67,7 +67,7 @@ export interface Lost {
 
 /** Removes the files that a peer has and the source does not. */
 export async function dropTooMany(
-  context: CopyContext,
+  context: Copy,
   options: Pick<StoreOptions, 'tree'>,
   of: readonly Changed[],
 ): Promise<void> {
@@ -81,20 +81,20 @@ export async function dropTooMany(
   )
 }
 
-export const ownerOn = (context: CopyContext, { tree }: Pick<StoreOptions, 'tree'>, host: Host): string =>
+export const ownerOn = (context: Copy, { tree }: Pick<StoreOptions, 'tree'>, host: Host): string =>
   tree?.owner(host) ?? serviceUser(context, host.spec)
 
 /** Copies whole files as one archive; `told` is what each peer does besides in the window. */
 export function copyFiles(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream,
   told?: (to: Changed) => Unpacking['told'],
 ): Promise<Moved> {
   const timeoutMs = timeoutFor(context, stream.bytes, options.source)
-  const reading = { user: ownerOn(context, options, context.source), still: options.source === 'still' }
+  const reading = { user: ownerOn(context, options, context.from), still: options.source === 'still' }
   // Beside a running chain a file may change meanwhile. The next pass sees that.
-  const pack = packStore(treeOn(options, context.source), stream.paths, reading, timeoutMs)
+  const pack = packStore(treeOn(options, context.from), stream.paths, reading, timeoutMs)
   return move(context, options, stream, pack, ({ peer, change }) => {
     const asked = told?.({ peer, change })
     return unpackStore(treeOn(options, peer), {
@@ -107,7 +107,7 @@ export function copyFiles(
 
 /** Sends what a command on the source prints to a command on each peer, straight or through the workstation. */
 export function move(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream,
   pack: Command,
@@ -120,13 +120,13 @@ export function move(
 }
 
 /** No limit in the window: there the chain waits for the copy. */
-function bytesPerSecondMax(context: CopyContext, { source, leaving }: CopyOptions): number | undefined {
+function bytesPerSecondMax(context: Copy, { source, leaving }: CopyOptions): number | undefined {
   const { bandwidthKiBps } = context.runbook.copy
   return source === 'still' || bandwidthKiBps === undefined ? undefined : (bandwidthKiBps * 1024) / leaving
 }
 
 async function relayed(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream,
   pack: Command,
@@ -135,7 +135,7 @@ async function relayed(
   const { to } = stream
   const limit = bytesPerSecondMax(context, options)
   const done = await context.ops.relay(
-    { remote: context.source.remote, command: pack },
+    { remote: context.from.remote, command: pack },
     unpacks.map((command, k) => ({ remote: peerAt(stream, k).remote, command })),
     context.signal,
     { onBytes: options.onBytes, ...(limit === undefined ? {} : { bytesPerSecondMax: limit }) },
@@ -155,13 +155,13 @@ async function relayed(
  * then shows whether something is wrong with the peer itself.
  */
 async function straight(
-  context: CopyContext,
+  context: Copy,
   options: CopyOptions,
   stream: Stream & { readonly ways: readonly PeerTarget[] },
   pack: Command,
   unpacks: readonly Command[],
 ): Promise<Moved> {
-  const { spec, remote } = context.source
+  const { spec, remote } = context.from
   const { ways, to } = stream
   const sent = sentReader(options.onBytes)
   const nameAt = (k: number) => peerAt(stream, k).spec.name
@@ -208,11 +208,11 @@ function peerAt({ to }: Stream, k: number): Host {
   return one.peer
 }
 
-function refuseUnread(context: CopyContext, options: CopyOptions, { to }: Stream, from: Outcome): void {
+function refuseUnread(context: Copy, options: CopyOptions, { to }: Stream, from: Outcome): void {
   if (from.kind === 'finished' && from.exitCode === 0) return
   const names = to.map(({ peer }) => peer.spec.name).join(', ')
-  const { what } = treeOn(options, context.source)
-  throw stuck(`${context.source.spec.name}: reading ${what} for ${names} ended with ${ended(from)}`)
+  const { what } = treeOn(options, context.from)
+  throw stuck(`${context.from.spec.name}: reading ${what} for ${names} ended with ${ended(from)}`)
 }
 
 function refuseUnwritten(peer: Host, options: CopyOptions, outcome: Outcome | NotStarted): void {

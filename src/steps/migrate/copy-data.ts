@@ -6,7 +6,7 @@ import { endDeadMan } from '../../host/dead-man/commands.ts'
 import { takePermit } from '../../host/fence/permits.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../../step-kit/run-command.ts'
-import { done, notYet } from '../../step-kit/step.ts'
+import { done, notYet, toPeers } from '../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 import { copyStore } from './seed/passes.ts'
 
@@ -77,7 +77,7 @@ async function revokeOldPermits(context: MigrationContext): Promise<void> {
 
 /** Ends what the seeding left running, and removes its temporary files. Safe to repeat. */
 export async function endSeeding(context: MigrationContext): Promise<void> {
-  await closeDirectCopy(context)
+  await closeDirectCopy(toPeers(context))
   if (hasClients(context)) await warmUp.undo(context)
   await clientCopy.undo(context)
 }

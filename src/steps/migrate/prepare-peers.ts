@@ -6,7 +6,7 @@ import { installNodeKey } from '../../host/install-identity.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { nodeKeyPath } from '../../host/systemd/unit-files.ts'
 import { onEach, stuck } from '../../step-kit/run-command.ts'
-import { done, notYet } from '../../step-kit/step.ts'
+import { done, notYet, toPeers } from '../../step-kit/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 import { isConfig, isUnit, nodeKeys, planFiles, plannedDigests, withoutKey } from './plan-files.ts'
 import { installMemberFiles, installServices } from './prepare/install-files.ts'
@@ -25,9 +25,9 @@ export const preparePeers: MigrationStep<'preparePeers'> = {
     await claimSource(context, context.source)
     const { unit } = await readNodeFiles(context, context.source)
     await installPrograms(context, unit)
-    await copyPassphrase(context)
+    await copyPassphrase(toPeers(context))
     await installNodeKeys(context)
-    await copyEnvironment(context, unit)
+    await copyEnvironment(toPeers(context), unit)
     const plan = await planFiles(context, await requireNodeKeys(context))
     await installMemberFiles(context, plan)
     await installServices(context, unit, plan)

@@ -1,3 +1,4 @@
+import { runOk } from '../../step-kit/run-command.ts'
 import { advice, thenResume } from '../../base/advice.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { stopForGood } from '../../cluster/stop/member.ts'

@@ -167,7 +167,7 @@ export const copyBest: Step<'copyBest', RecoverFacts> = {
     const best = hostNamed(context, ranking.best)
     const from = ranking.isRecomputed === true ? fullNodeOf(best) : best
     if (from !== best) await keepStore(context, source)
-    if (best !== source) await stageBestStore({ ...context, source }, from, noteOf(ranking))
+    if (best !== source) await stageBestStore(context, from, source, noteOf(ranking))
     else if (from !== best) await stageLocalStore(context, source, from.spec.home, noteOf(ranking))
     // A single sequencer that produces is left alone.
     if (context.dryRun || !(await isUnitUp(context, source)))

@@ -110,7 +110,7 @@ async function restorePassphrase(context: RepairContext): Promise<void> {
   const { passphraseFile } = withSigner(member.spec, fact(context, 'check'))
   if (filesIn(await findLacks(context)).lacksPassphrase)
     await runOk(context, member, renameDamaged(passphraseFile, context.run))
-  await copyPassphrase({ ...withoutMember(context), peers: [member] })
+  await copyPassphrase({ ...context, from: withoutMember(context).source, to: [member] })
 }
 
 export const configKeptAt = ({ paths }: NodeSpec, run: string) => `${paths.evha}/old/config-${run}`

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { type Command, sh } from '../../../src/base/command.ts'
 import { restingTree } from '../../../src/evm/client-copy/place.ts'
 import { ChunkedFile } from '../../../src/host/copy/changed-chunks.ts'
-import type { CopyContext } from '../../../src/host/copy/store-list.ts'
+import type { Copy } from '../../../src/host/copy/store-list.ts'
 import { nodeIn, scratch } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 
@@ -52,8 +52,14 @@ test('only chunks that have changed are sent, and a damaged stream is not taken 
     }
     return { bytes: stdout.length, from: ended, to: [ended] }
   }
-  const context = { source, peers: [peer], runbook: { copy: {} }, ops: { relay }, passing: () => undefined }
-  const file = new ChunkedFile(context as unknown as CopyContext, 'db')
+  const context = {
+    from: source,
+    to: [peer],
+    runbook: { copy: {} },
+    ops: { relay },
+    passing: () => undefined,
+  }
+  const file = new ChunkedFile(context as unknown as Copy, 'db')
   const pass = (sizeMib: number, ...written: number[]) => {
     for (const at of written)
       run([

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Donor } from '../../../src/evm/client-copy/donor.ts'
 import { untilShortPass, whilePaused } from '../../../src/evm/client-copy/from-donor.ts'
-import type { CopyContext } from '../../../src/host/copy/store-list.ts'
+import type { Copy, CopyContext } from '../../../src/host/copy/store-list.ts'
 import { runLocal } from '../../../src/remote/local.ts'
 import { nodeIn, scratch } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
@@ -16,11 +16,11 @@ async function afterAll(...passes: Pass[]) {
   let nowMs = 0
   const told: string[] = []
   const context = {
-    source: { spec: nodeIn('/d') },
+    from: { spec: nodeIn('/d') },
     now: () => nowMs,
     tell: (text: string) => told.push(text),
   }
-  await untilShortPass(context as unknown as CopyContext, async () => {
+  await untilShortPass(context as unknown as Copy, async () => {
     const [megabytes, seconds] = passes.shift() ?? expect.fail('one pass too many')
     nowMs += 1_000 * seconds
     return 1e6 * megabytes

@@ -5,7 +5,8 @@ import {
   withDirectCopy,
   worthBytes,
 } from '../../../src/host/copy/direct-ways.ts'
-import type { Host, StepContext } from '../../../src/step-kit/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
+import type { Copy } from '../../../src/host/copy/store-list.ts'
 import { recording } from '../../remote/recording.ts'
 import { nodeIn } from '../locally.ts'
 
@@ -18,10 +19,10 @@ function hosts(via: 'auto' | 'direct' | 'relay', peerExitCode = 0) {
   const context = {
     run: 'demo-1',
     runbook: { copy: { via } },
-    source: host(source),
-    peers: [host(peer)],
+    from: host(source),
+    to: [host(peer)],
     tell: (text: string) => void told.push(text),
-  } as unknown as StepContext
+  } as unknown as Copy
   return { context, told, asked: () => [...source.commands, ...peer.commands].map(({ says }) => says) }
 }
 

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest'
 import { readAndNoteDigests } from '../../../src/host/copy/store-digests.ts'
 import type { StoreOptions } from '../../../src/host/copy/store-list.ts'
 import { lockDir, storeTree } from '../../../src/host/files/tree.ts'
-import type { Host, StepContext } from '../../../src/step-kit/step.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
+import type { Copy } from '../../../src/host/copy/store-list.ts'
 import { recording } from '../../remote/recording.ts'
 import { listedHere, withTools } from '../listed-here.ts'
 import { locally, nodeIn, scratch } from '../locally.ts'
@@ -29,14 +30,14 @@ async function readHere(source: StoreOptions['source'], where: 'source' | 'peer'
   let waitedMs = 0
   const context = {
     run: 'run',
-    source: where === 'source' ? host : { ...host },
-    peers: [host],
+    from: where === 'source' ? host : { ...host },
+    to: [host],
     runbook: { copy: { bandwidthKiBps: kibPerSecond } },
     now: () => waitedMs,
     sleep: async (ms: number) => {
       waitedMs += ms
     },
-  } as unknown as StepContext
+  } as unknown as Copy
   const { manifest } = listedHere(storeTree(spec))
   const read = await readAndNoteDigests(context, host, { source }, { manifest, paths: [...manifest.keys()] })
   expect([...read.values()].every(({ digest }) => digest.startsWith('full:'))).toBe(true)

@@ -15,7 +15,11 @@ const running = (today: Day) => all.filter((name) => today.isUp(name))
 
 async function endsWith(today: Day, code: number, changed: readonly string[]): Promise<void> {
   await today.expectExit(code, 'resume')
-  expect([withNewFiles(today), running(today), await today.nextBlock()]).toEqual([changed, all, 'the cluster'])
+  expect([withNewFiles(today), running(today), await today.nextBlock()]).toEqual([
+    changed,
+    all,
+    'the cluster',
+  ])
   for (const name of all)
     for (const path of [`evha-dead-man-${unit}`, `${unit}.d/92-evha-halt.conf`])
       expect(textOn(today, name, `/etc/systemd/system/${path}`), `${path} on ${name}`).toBe('')
@@ -73,7 +77,9 @@ day('in the moment of the start the peers wait for evha, and follow the decision
   expect([running(today), withNewFiles(today)]).toEqual([['node-1'], ['node-2', 'node-3']])
   await endsWith(today, 5, [])
 
-  await killedWhen(today, 'startAll', () => /^committed/.test(textOn(today, 'node-1', `${evha}/restart/decision`)))
+  await killedWhen(today, 'startAll', () =>
+    /^committed/.test(textOn(today, 'node-1', `${evha}/restart/decision`)),
+  )
   await today.wait(20_000)
   expect([running(today), withNewFiles(today)]).toEqual([['node-1'], all])
   await endsWith(today, 0, all)
@@ -96,5 +102,6 @@ day('a replacement holds its members down with the same hold', { hosts: 5 }, asy
   })
   await today.expectExit(0, `replace RUNBOOK ${confirm('replace')}`, { stopMembers: startsByHand })
   expect(codes).toEqual([1, 1, 1])
-  for (const name of all) expect(textOn(today, name, `/etc/systemd/system/${unit}.d/92-evha-halt.conf`)).toBe('')
+  for (const name of all)
+    expect(textOn(today, name, `/etc/systemd/system/${unit}.d/92-evha-halt.conf`)).toBe('')
 })

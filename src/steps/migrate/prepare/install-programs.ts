@@ -14,7 +14,7 @@ export async function installPrograms(context: MigrationContext, unit: Unit): Pr
   await onEach(context.peers, async (peer) => {
     await installBase(context, peer)
     await (isContained(peer.spec, unit)
-      ? installContainer(context, peer, unit)
+      ? installContainer(context, context.source, peer, unit)
       : installBinary(context, source, peer, fact(context, 'check').binarySha256))
     await installClient(context, source, peer, unit)
   })

@@ -14,7 +14,7 @@ import { readNodeFiles } from '../../../host/systemd/started-node.ts'
 import { signerPath } from '../../../host/systemd/unit-files.ts'
 import { digestInStream, sendFile } from '../../../host/transfer/send-file.ts'
 import { onEach, runOk } from '../../../step-kit/run-command.ts'
-import { fact, type Host } from '../../../step-kit/step.ts'
+import { fact, type Host, toPeers } from '../../../step-kit/step.ts'
 import { sendKey } from '../copy-signer.ts'
 import type { MigrationContext } from '../facts.ts'
 
@@ -52,7 +52,7 @@ export async function shareAgain(context: MigrationContext, changes: readonly Fi
         runbook.copy.binary ? digestBefore(source.spec.binary) : '',
       )
     else if (digestBefore(containerFiles(containerDir(source.spec)).compose) !== '')
-      await installContainer(context, peer, unit)
+      await installContainer(context, context.source, peer, unit)
     for (const { path } of environmentFiles(unit)) await copyIfUnchanged(peer, path, path)
     if (runbook.copy.passphrase === true)
       await copyIfUnchanged(
@@ -71,7 +71,7 @@ export async function shareAgain(context: MigrationContext, changes: readonly Fi
         ]),
       )
   })
-  await copyPassphrase(context)
-  await copyEnvironment(context, unit)
+  await copyPassphrase(toPeers(context))
+  await copyEnvironment(toPeers(context), unit)
   await sendKey(context)
 }

@@ -4,13 +4,13 @@ import { type InstalledFile, notAsInstalled } from '../../../host/files/install-
 import { guardFiles } from '../../../host/guard/member-guard.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { done, type Host, notYet, type Verdict } from '../../../step-kit/step.ts'
+import { done, type Host, notYet, toPeers, type Verdict } from '../../../step-kit/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import type { FilePlan } from '../plan-files.ts'
 
 /** Done when every host has the planned files, and systemd has loaded them. */
 export async function verifyHosts(context: MigrationContext, plan: FilePlan): Promise<Verdict<null>> {
-  const [lacking] = await environmentLacking(context, plan.unit)
+  const [lacking] = await environmentLacking(toPeers(context), plan.unit)
   if (lacking !== undefined) return notYet(`${lacking.peer.spec.name}: ${lacking.path} is not there`)
   for (const host of context.nodes) {
     const verdict = await verifyHost(context, host, plan.files[host.spec.name] ?? [])

@@ -23,7 +23,7 @@ export const restoreBest: MigrationStep<'restoreBest'> = {
     await runOk(context, context.source, dropBest(context.source.spec))
     if (best === context.source) return context.dryRun ? {} : { height: await offlineHeight(context, best) }
     await refuseGrown(context)
-    await stageBestStore(context, best, copyNote(context))
+    await stageBestStore(context, best, context.source, copyNote(context))
     return undefined
   },
   verify: async (context, measured) => {

@@ -5,6 +5,7 @@ import { copyPass } from '../../../host/copy/store-pass.ts'
 import { keepEarlierDigests } from '../../../host/listing/earlier-digests.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../../step-kit/run-command.ts'
+import { toPeers } from '../../../step-kit/step.ts'
 import type { LastPass, MigrationContext, MigrationFacts } from '../facts.ts'
 import { movingMs } from '../gates/prediction.ts'
 
@@ -16,15 +17,16 @@ const budgetShare = 0.25
 
 /** Copies the store while the chain runs, pass after pass, until the next pass would fit into the window. */
 export const copyStore = (context: MigrationContext): Promise<MigrationFacts['seedData']> =>
-  withDirectCopy(context, passesMaxMs(context), (ways) => copyPasses(context, ways))
+  withDirectCopy(toPeers(context), passesMaxMs(context), (ways) => copyPasses(context, ways))
 
 /** Copies what has changed since the last pass. */
 export const catchUp = (context: MigrationContext): Promise<LastPass> =>
-  withDirectCopy(context, passesMaxMs(context), (ways) =>
+  withDirectCopy(toPeers(context), passesMaxMs(context), (ways) =>
     repeatUntilShort(context, 1, () => hotPass(context, 'pass', ways)),
   )
 
-const passesMaxMs = (context: MigrationContext) => passTimeoutMs(context, { source: 'hot' }) * passesMax
+const passesMaxMs = (context: MigrationContext) =>
+  passTimeoutMs(toPeers(context), { source: 'hot' }) * passesMax
 
 async function copyPasses(context: MigrationContext, ways: DirectWays): Promise<MigrationFacts['seedData']> {
   // After a rollback all hosts have most of the store, and have read it.
@@ -57,7 +59,7 @@ async function repeatUntilShort(
 /** One pass while the chain runs, reported in one line. */
 async function hotPass(context: MigrationContext, label: string, ways: DirectWays): Promise<LastPass> {
   const invocation = await invocationOf(context)
-  const { bytes, files, tables, ms, copyMs, manifestMs } = await copyPass(context, {
+  const { bytes, files, tables, ms, copyMs, manifestMs } = await copyPass(toPeers(context), {
     source: 'hot',
     invocation,
     ways,

@@ -6,6 +6,7 @@ import { difference, type Listed } from '../../../../host/listing/manifest.ts'
 import { digHoles } from '../../../../host/transfer/store.ts'
 import { onEach, runOk, stuck } from '../../../../step-kit/run-command.ts'
 import type { Host } from '../../../../step-kit/step.ts'
+import { toPeers } from '../../../../step-kit/step.ts'
 import type { MigrationContext, MigrationFacts } from '../../facts.ts'
 import { handed } from '../handovers.ts'
 import { stoppedStoreOptions } from './listed-ahead.ts'
@@ -50,7 +51,8 @@ export function takeEqualListings(context: MigrationContext): Stores | null {
 /** Manifests of all nodes. If they differ only in the holes of files, evha makes the holes equal first. */
 export async function listWithEqualHoles(context: MigrationContext): Promise<Record<string, Listed>> {
   const options = stoppedStoreOptions(context)
-  const all = async () => readAllDigests(context, options, await listStores(context, context.nodes, options))
+  const all = async () =>
+    readAllDigests(toPeers(context), options, await listStores(toPeers(context), context.nodes, options))
   const listed = await all()
   const here = listed[context.source.spec.name]?.manifest ?? new Map()
   const onlyHoles = context.peers.some((peer) => {
@@ -63,7 +65,7 @@ export async function listWithEqualHoles(context: MigrationContext): Promise<Rec
     )
   })
   if (!onlyHoles) return listed
-  const timeoutMs = passTimeoutMs(context, options)
+  const timeoutMs = passTimeoutMs(toPeers(context), options)
   await onEach(context.nodes, (host) => runOk(context, host, digHoles(storeTree(host.spec), timeoutMs)))
   return all()
 }

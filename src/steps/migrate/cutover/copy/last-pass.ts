@@ -5,6 +5,7 @@ import { type Changed, copyFiles, dropTooMany, streamsOf } from '../../../../hos
 import type { ListedAhead, Stores } from '../../../../host/listing/listed-stores.ts'
 import { readChanges } from '../../../../host/listing/manifest.ts'
 import { standInCommand } from '../../../../host/transfer/store.ts'
+import { toPeers } from '../../../../step-kit/step.ts'
 import type { MigrationContext } from '../../facts.ts'
 import { listAll, stoppedStoreOptions } from './listed-ahead.ts'
 import { openIn, withChanges } from './stores.ts'
@@ -36,9 +37,10 @@ async function copyChanges(context: MigrationContext, ahead: Stores | null): Pro
   const options = stoppedStoreOptions(context)
   const stores = ahead ?? (await listAll(context, 'still'))
   const manifests = Object.fromEntries(nodes.map(({ spec }) => [spec.name, openIn(stores, spec.name)]))
-  const { groups, tooMany } = wanted(context, manifests[source.spec.name] ?? new Map(), manifests)
+  const copy = toPeers(context)
+  const { groups, tooMany } = wanted(copy, manifests[source.spec.name] ?? new Map(), manifests)
   await dropTooMany(
-    context,
+    copy,
     options,
     tooMany.filter((one) => !removesInCopy(one)),
   )
@@ -53,7 +55,7 @@ async function copyChanges(context: MigrationContext, ahead: Stores | null): Pro
   const moved = await Promise.all(
     streams.map((stream, k) =>
       copyFiles(
-        context,
+        copy,
         { ...options, leaving: streams.length, onBytes: (bytes) => progress.moved(k, bytes) },
         stream,
         optionsFor,

@@ -12,7 +12,7 @@ import {
   unreadIn,
 } from '../../../../host/listing/manifest.ts'
 import { onEach, runOk } from '../../../../step-kit/run-command.ts'
-import { fact, type Host } from '../../../../step-kit/step.ts'
+import { fact, type Host, toPeers } from '../../../../step-kit/step.ts'
 import type { MigrationContext } from '../../facts.ts'
 import { openIn, storesOf, withChanges } from './stores.ts'
 
@@ -25,7 +25,7 @@ const shortWalkFilesMax = 2_000
 /** All stores, by their names and known digests alone. */
 export async function listAll(context: MigrationContext, source: StoreOptions['source']): Promise<Stores> {
   const { invocation } = fact(context, 'fence')
-  return storesOf(context.source, await listStores(context, context.nodes, { source, invocation }))
+  return storesOf(context.source, await listStores(toPeers(context), context.nodes, { source, invocation }))
 }
 
 /** How the window treats the stopped sequencer's store. */
@@ -81,9 +81,10 @@ async function withDigests(
   const stores = withChanges(before, name, changes)
   const manifest = openIn(stores, name)
   const paths = unreadIn(manifest)
-  const read = readAndNoteDigests(context, source, stoppedStoreOptions(context), { manifest, paths }).catch(
-    () => null,
-  )
+  const read = readAndNoteDigests(toPeers(context), source, stoppedStoreOptions(context), {
+    manifest,
+    paths,
+  }).catch(() => null)
   const there = peers.map(({ spec }) => openIn(stores, spec.name))
   if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }
   const known = await read
