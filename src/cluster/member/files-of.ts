@@ -1,7 +1,12 @@
 // The one place that makes a member's evnode.yaml and unit. It asks no host, so a step can install its result and verify it.
 import { dirname } from 'node:path'
 import { daStartPlace } from '../../chain/da/start-height.ts'
-import { type ConfigChanges, defaultP2pPort, mergeConfig, type NodeConfig } from '../../evnode/config/config.ts'
+import {
+  type ConfigChanges,
+  defaultP2pPort,
+  mergeConfig,
+  type NodeConfig,
+} from '../../evnode/config/config.ts'
 import { daAddressKey, isPolled } from '../../evnode/config/da-polling.ts'
 import { daTokenKey, ownDaKeys } from '../../evnode/config/da-route.ts'
 import { effectiveConfig, type StartedNode } from '../../evnode/config/effective.ts'
@@ -12,7 +17,12 @@ import { withDaStart } from '../../evnode/unit/da-start.ts'
 import { requiresPermit, withoutPermit } from '../../evnode/unit/permit.ts'
 import { type RaftUnit, raftUnit } from '../../evnode/unit/raft.ts'
 import { parseUnit, type Unit } from '../../evnode/unit/unit.ts'
-import { holdsContainer, isContained, withOwnLauncher, withoutContainer } from '../../host/container/contained.ts'
+import {
+  holdsContainer,
+  isContained,
+  withOwnLauncher,
+  withoutContainer,
+} from '../../host/container/contained.ts'
 import { allMembers } from '../../host/members.ts'
 import { signerPath } from '../../host/systemd/unit-files.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
@@ -64,7 +74,10 @@ export function filesOf(spec: NodeSpec, recipe: Recipe): MemberFiles {
     signerPath: dirname(signerPath(spec)),
     rpcAddress: rpcAddressOf(config, spec.rpc, isModel),
     ...(p2pListen === undefined ? {} : { p2pListen }),
-    otherPeers: [...(founding ? config.p2pPeers : outsideOf(config.p2pPeers, members)), ...runbook.p2p.fullNodes],
+    otherPeers: [
+      ...(founding ? config.p2pPeers : outsideOf(config.p2pPeers, members)),
+      ...runbook.p2p.fullNodes,
+    ],
   })
   const unit = memberUnit(spec, model, da, ofRaft)
   const all = { ...unit.moved, ...movedListeners(configText, moveOf(spec, model)), ...ofRaft, ...da }
@@ -74,7 +87,8 @@ export function filesOf(spec: NodeSpec, recipe: Recipe): MemberFiles {
 }
 
 function membersIn({ model: { name, config }, runbook, peerIds }: Recipe): Member[] {
-  const portOf = (node: NodeSpec) => (node.name === name ? undefined : node.p2pPort) ?? config.p2pPort ?? defaultP2pPort
+  const portOf = (node: NodeSpec) =>
+    (node.name === name ? undefined : node.p2pPort) ?? config.p2pPort ?? defaultP2pPort
   return allMembers(runbook, peerIds, portOf).map((member) => ({
     ...member,
     peerId: member.peerId || peerIn(config.p2pPeers.find((entry) => isAt(entry, member)) ?? '').peerId,
@@ -88,7 +102,8 @@ const moveOf = (spec: NodeSpec, model: Pick<Model, 'address'>) => ({
 })
 
 /** evha's sections in a member's unit, once their settings are taken out. Each copy of a copy would add more of them. */
-const emptied = /^# (?:Set|Written) by evha.*\n(?:#.*\n)?(?:\[\w+\]\n)+\n+(?=# (?:Set by evha|Written by evha|From the drop-in))/gm
+const emptied =
+  /^# (?:Set|Written) by evha.*\n(?:#.*\n)?(?:\[\w+\]\n)+\n+(?=# (?:Set by evha|Written by evha|From the drop-in))/gm
 
 /** The model's unit with this node's own values. No flag overrides `da` or `ofRaft`. */
 export function memberUnit(
@@ -99,17 +114,20 @@ export function memberUnit(
 ): RaftUnit {
   const { unit } = model
   const isMember = requiresPermit(unit.text)
-  const made = raftUnit(isMember ? parseUnit(withoutPermit(unit.text), unit.dropIns, unit.surroundings) : unit, {
-    home: spec.home,
-    binary: spec.binary,
-    ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
-    ...(spec.user === undefined ? {} : { user: spec.user }),
-    ...(spec.execution === undefined ? {} : { execution: spec.execution }),
-    address: moveOf(spec, model),
-    settings: { ...ofRaft, ...da },
-    // A flag with a token may be impossible to remove, so only the runbook asks for that.
-    ownDa: [...ownDaKeys(spec), ...Object.keys(da).filter((key) => key !== daTokenKey)],
-  })
+  const made = raftUnit(
+    isMember ? parseUnit(withoutPermit(unit.text), unit.dropIns, unit.surroundings) : unit,
+    {
+      home: spec.home,
+      binary: spec.binary,
+      ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
+      ...(spec.user === undefined ? {} : { user: spec.user }),
+      ...(spec.execution === undefined ? {} : { execution: spec.execution }),
+      address: moveOf(spec, model),
+      settings: { ...ofRaft, ...da },
+      // A flag with a token may be impossible to remove, so only the runbook asks for that.
+      ownDa: [...ownDaKeys(spec), ...Object.keys(da).filter((key) => key !== daTokenKey)],
+    },
+  )
   const text = isMember ? made.text.replace(emptied, '') : made.text
   // The sequencer runs as before, whatever the runbook says of the new members.
   const runsAsModel = spec.name === model.name || isContained(spec, unit)
@@ -121,11 +139,17 @@ export const pollingIn = ({ daAddress }: Pick<NodeConfig, 'daAddress'>): ConfigC
   isPolled(daAddress) ? { [daAddressKey]: daAddress } : {}
 
 /** A member's unit as it is installed: with its DA start height. */
-export const asInstalled = (text: string, spec: NodeSpec, config: Pick<NodeConfig, 'daBlockTimeMs'>): string =>
-  withDaStart(text, daStartPlace(spec, config), holdsContainer(parseUnit(text)))
+export const asInstalled = (
+  text: string,
+  spec: NodeSpec,
+  config: Pick<NodeConfig, 'daBlockTimeMs'>,
+): string => withDaStart(text, daStartPlace(spec, config), holdsContainer(parseUnit(text)))
 
 /** A node as the model of others. */
-export const modelOf = ({ name, address }: Pick<NodeSpec, 'name' | 'address'>, files: StartedNode): Model => ({
+export const modelOf = (
+  { name, address }: Pick<NodeSpec, 'name' | 'address'>,
+  files: StartedNode,
+): Model => ({
   name,
   address,
   unit: files.unit,

@@ -4,7 +4,7 @@ import { readConfig } from '../../evnode/config/config.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { isContained } from '../../host/container/contained.ts'
 import { readSecretFile } from '../../host/files/files.ts'
-import { installInOrder } from '../../host/files/install-file.ts'
+import { type InstalledFile, installInOrder } from '../../host/files/install-file.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
 import { installBinary } from '../../host/install-identity.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
@@ -28,8 +28,7 @@ type Context = StepContext<MemberFacts>
  */
 export async function installMember(context: Context, good: Host, host: Host): Promise<void> {
   const copy = { ...context, from: good, to: [host] }
-  const files = await readNodeFiles(context, good)
-  const { unit } = files
+  const { unit } = await readNodeFiles(context, good)
   const { spec } = host
   await installBase(context, host)
   await (isContained(spec, unit)
@@ -39,16 +38,23 @@ export async function installMember(context: Context, good: Host, host: Host): P
   await copyEnvironment(copy, unit)
   await copyPassphrase(copy)
   await installFiles(context, good, host)
-  // A dry run has installed no file.
-  const configText = context.dryRun ? '' : await runOk(context, host, readSecretFile(configPath(spec)))
-  // The host may have kept its evnode.yaml, and the unit must fit that one.
-  const da = pollingIn(readConfig(configText))
-  const text = filesOf(spec, { ...(await recipeFrom(context, good, files)), da }).unit
-  await installInOrder(context, host, [
-    keeperFile(spec),
-    { path: unitPath(spec), text, mode: unitMode(text), owner: '' },
-  ])
+  const ownUnit = await unitFrom(context, good, host)
+  await installInOrder(context, host, [keeperFile(spec), ownUnit])
   await guardIfPossible(context, host)
   await runOk(context, host, reloadUnits())
-  if (isContained(spec, unit)) await makeContainer(context, host, text)
+  if (isContained(spec, unit)) await makeContainer(context, host, ownUnit.text)
+}
+
+/** The host may have kept its evnode.yaml, and the unit must fit that one. */
+export async function unitFrom(
+  context: Context,
+  good: Host,
+  host: Host,
+): Promise<InstalledFile & { readonly text: string }> {
+  const { spec } = host
+  // A dry run has installed no file.
+  const configText = context.dryRun ? '' : await runOk(context, host, readSecretFile(configPath(spec)))
+  const recipe = await recipeFrom(context, good, await readNodeFiles(context, good))
+  const text = filesOf(spec, { ...recipe, da: pollingIn(readConfig(configText)) }).unit
+  return { path: unitPath(spec), text, mode: unitMode(text), owner: '' }
 }

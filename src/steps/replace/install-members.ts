@@ -1,6 +1,7 @@
-import { installMember } from '../../cluster/member/install-member.ts'
+import { installMember, unitFrom } from '../../cluster/member/install-member.ts'
 import { claimSource } from '../../host/fence/claim.ts'
 import { digests, readDigests, remove } from '../../host/files/files.ts'
+import { notAsInstalled } from '../../host/files/install-file.ts'
 import { noteAbsent } from '../../host/files/made.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { configPath, genesisPath, signerFiles, unitPath } from '../../host/systemd/unit-files.ts'
@@ -51,6 +52,8 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
       const there = readDigests(await runOk(context, host, digests(paths)))
       const absent = paths.find((path) => !there.has(path))
       if (absent !== undefined) return notYet(`${spec.name}: ${absent} is not there yet`)
+      const wrong = await notAsInstalled(context, host, [await unitFrom(context, context.source, host)])
+      if (wrong !== null) return notYet(`${spec.name}: ${wrong} does not have the planned content`)
     }
     return done({ ...measured, laid: coming.map(({ spec }) => spec.name) })
   },

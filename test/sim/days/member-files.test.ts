@@ -5,7 +5,7 @@ import { expect } from 'vitest'
 import { readConfig } from '../../../src/evnode/config/config.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
-import type { Parts } from './parts.ts'
+import { after, type Parts } from './parts.ts'
 
 const config = '/var/lib/ev-node/config/evnode.yaml'
 const unitFile = `/etc/systemd/system/${unit}`
@@ -164,3 +164,16 @@ day('a peer that answers, or that the runbook names, is no former member', { hos
   edit(today, 2, silent, silent.replace('66/tcp/7676', '2/tcp/5001'))
   expect(await outdated(today)).toEqual([])
 })
+
+day(
+  'a replacement does not go on with a unit that differs from the one it has made',
+  { hosts: 5 },
+  async (today) => {
+    today.names(1, 2, 3)
+    await today.migrated()
+    today.names(1, 2, 3, 4, 5)
+    const edits = after(() => today.runOnHost('node-4', `echo Restart=no >> ${unitFile}`))
+    const { said } = await today.expectExit(1, `replace RUNBOOK ${confirm('replace')}`, { layNew: edits })
+    expect(said).toContain(`node-4: ${unitFile} does not have the planned content`)
+  },
+)
