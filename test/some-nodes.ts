@@ -14,3 +14,10 @@ export function withSomeNodes(runbook: string, ...names: readonly string[]): str
   writeFileSync(path, String(text))
   return path
 }
+
+/** The same site with only these nodes. */
+export const withOnly = <S extends { readonly runbook: string }>(site: S, ...names: string[]): S => ({
+  ...site,
+  names,
+  runbook: withSomeNodes(site.runbook, ...names),
+})

@@ -7,19 +7,14 @@ import { makesBlocks } from '../site/blocks.ts'
 import type { Stage } from '../site/journey.ts'
 import { expectReport, goesAlone, migrates, toFinishGate } from '../site/operator.ts'
 import { onAll, runOnHost } from '../site/site.ts'
-import { withSomeNodes } from '../some-nodes.ts'
+import { withOnly } from '../some-nodes.ts'
 import { signer } from './fixes/acts.ts'
 import { passphrase } from './found-chain.ts'
 import { type Hosts, homeOf, hostsDir } from './hosts.ts'
 import { unnoticed, withRoute } from './users.ts'
 
-const only = (hosts: Hosts, ...names: string[]): Hosts => ({
-  ...hosts,
-  names,
-  runbook: withSomeNodes(hosts.runbook, ...names),
-})
-const first = (hosts: Hosts) => only(hosts, 'node-1', 'node-2', 'node-3')
-const second = (hosts: Hosts) => only(hosts, 'node-1', 'node-2', 'node-4')
+const first = (hosts: Hosts) => withOnly(hosts, 'node-1', 'node-2', 'node-3')
+const second = (hosts: Hosts) => withOnly(hosts, 'node-1', 'node-2', 'node-4')
 
 /** The files of these hosts that have the chain's key or its passphrase in them, under whatever name. */
 async function copiesOn(hosts: Hosts, ...names: string[]): Promise<string[]> {

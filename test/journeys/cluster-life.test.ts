@@ -14,6 +14,7 @@ import { addressOf } from '../hosts/hosts.ts'
 import { leaving } from '../hosts/leaving.ts'
 import { intake, withSpelledSettings } from '../hosts/spelled-settings.ts'
 import { withTxSigner } from '../hosts/tx-signer.ts'
+import { underUsers } from '../hosts/under-users.ts'
 import { withoutRunbook } from '../hosts/without-runbook.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -21,18 +22,14 @@ import { check, expectExit, expectReport, goesAlone, killedAfter, migrates } fro
 import { committedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { onAll, runOnHost } from '../site/site.ts'
-import { withSomeNodes } from '../some-nodes.ts'
+import { withOnly } from '../some-nodes.ts'
 
 /** `useradd` and `userdel` keep a backup of their lists, and a lock. */
 const keptByUseradd = /^\S+ \/etc\/(((passwd|shadow|group|gshadow|subuid|subgid)-)|\.pwd\.lock)$/
 const first = ['node-1', 'node-2', 'node-3']
 /** node-1 survives, because a project of Compose has its DA there. */
 const lost = ['node-2', 'node-3', 'node-4']
-const threeOf = (hosts: Hosts): Hosts => ({
-  ...hosts,
-  names: first,
-  runbook: withSomeNodes(hosts.runbook, ...first),
-})
+const threeOf = (hosts: Hosts) => withOnly(hosts, ...first)
 
 const setUps = {
   'new-chain': onHosts(5, { bare: true }),
@@ -45,6 +42,7 @@ const setUps = {
   settings: onHosts(3, {}),
   spelled: onHosts(5, { intake }),
   leaving: onHosts(5, { intake: '127.0.0.1:9090' }),
+  users: onHosts(5, { intake: '127.0.0.1:9090' }),
 }
 
 journey('cluster life', { setUps }, (stage, setUp) => {
@@ -53,6 +51,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
   if (setUp === 'settings') return withChangedSettings(stage)
   if (setUp === 'spelled') return withSpelledSettings(stage)
   if (setUp === 'leaving') return leaving(stage)
+  if (setUp === 'users') return underUsers(stage)
   if (setUp === 'new-chain') {
     stage(
       'no node starts before the gate of a bootstrap, and an abort leaves nothing',
@@ -159,6 +158,14 @@ journey('cluster life', { setUps }, (stage, setUp) => {
       'grep -q 1200ms /var/lib/ev-node/config/evnode.yaml && systemctl -q is-enabled ev-node',
     )
     await makesBlocks(three)
+  })
+
+  stage('evha is killed in a restart of all, and the hosts start the old files', async (hosts) => {
+    const three = threeOf(hosts)
+    await killedAfter(three, 'haltAll', 'restart RUNBOOK --config node.block_time=1300ms', 'restart')
+    await makesBlocks(three)
+    await expectExit(three, 5, 'resume')
+    await onAll(three, '! grep -q 1300ms /var/lib/ev-node/config/evnode.yaml')
   })
 
   // CI closes Raft's port in there-and-back, and has both findings in test/check.
