@@ -53,8 +53,12 @@ export const carefulOn =
 export interface Stopping {
   readonly order?: Order
   /** Runs `stop` if the member is up. `meanwhile` runs beside the node's shutdown. */
-  around?(host: Host, stop: (meanwhile: () => Promise<unknown>) => Promise<void>): Promise<void>
+  readonly around?: Around
 }
+
+export type Around = (host: Host, stop: (meanwhile: () => Promise<unknown>) => Promise<void>) => Promise<void>
+
+const nothingElse: Around = (_, stop) => stop(() => Promise.resolve())
 
 export type StopMembers = (how?: Stopping) => Promise<{ readonly unreached: readonly string[] }>
 
@@ -73,7 +77,7 @@ export async function holdMembers(
     await onEach(hosts, (host) =>
       runOk(context, host, carefulOn(host, armed)(holdUnit(host.spec, holder, context.run))),
     )
-  return async ({ order = usual, around = (_, stop) => stop(() => Promise.resolve()) } = {}) => {
+  return async ({ order = usual, around = nothingElse } = {}) => {
     const stopOne = (host: Host, inTurn: InTurn = (signal) => signal()) =>
       around(host, async (meanwhile) => {
         const careful = carefulOn(host, armed)

@@ -33,6 +33,19 @@ export interface Sides {
 /** Any state that an earlier attempt or run may have left there. */
 const anything = ['absent', 'open', 'returned', 'other:open', 'other:returned', 'other:committed']
 
+/** A decision that this attempt has never opened cannot be made for the new files. */
+function decisionIn(text: string, { run, attempt }: DecisionKey): Decision {
+  const found = parseDecision(text)
+  return found?.run === run && found.attempt === attempt ? found.decision : 'returned'
+}
+
+/** Apart from the class, because a step's `verify` must reach no changing command. */
+export const readDecision = async (
+  context: StepContext,
+  place: NodeSpec,
+  key: DecisionKey,
+): Promise<Decision> => decisionIn(await runOk(context, context.source, readDecisionFile(place)), key)
+
 export class OldOrNew {
   readonly #context: StepContext
   readonly #place: NodeSpec
@@ -91,11 +104,7 @@ export class OldOrNew {
     const { exitCode, stdout, stderr } = await runCommand(this.#context, source, this.#decideFor('returned'))
     if (exitCode !== 0 && exitCode !== lostCompare)
       throw stuck(`${source.spec.name}: the decision cannot be read: ${stderr.trim()}`)
-    return this.#decisionIn(stdout) === 'committed' ? 'committed' : 'returned'
-  }
-
-  async read(): Promise<Decision> {
-    return this.#decisionIn(await runOk(this.#context, this.#context.source, readDecisionFile(this.#place)))
+    return decisionIn(stdout, this.key) === 'committed' ? 'committed' : 'returned'
   }
 
   /**
@@ -112,11 +121,5 @@ export class OldOrNew {
 
   #decideFor(to: 'committed' | 'returned'): Command {
     return changeDecision(this.#place, ['open'], to, this.key)
-  }
-
-  /** A decision that this attempt has never opened cannot be made for the new files. */
-  #decisionIn(text: string): Decision {
-    const found = parseDecision(text)
-    return found?.run === this.key.run && found.attempt === this.key.attempt ? found.decision : 'returned'
   }
 }

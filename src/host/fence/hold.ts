@@ -1,4 +1,4 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { holdDropIn, holdDropInNames } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk } from '../../step-kit/run-command.ts'
@@ -68,19 +68,9 @@ done`,
 }
 
 const release = (spec: NodeSpec, by: readonly Holder[], then: readonly string[]) =>
-  script(
-    `units=$1 dropIns=\${2%/*}
-shift
-until [ "$1" = -- ]; do
-  if [ -e "$1" ] && grep -q '^# Held by ' "$1"; then rm -f "$1"; sync "$dropIns"; fi
-  shift
-done
-shift
-rmdir "$dropIns" 2>/dev/null || true
-sync "$units"
-systemctl daemon-reload
-[ "$#" = 0 ] || "$@"`,
-    spec.paths.units,
+  sh(
+    'release-holds.sh',
+    { units: spec.paths.units, dropIns: `${spec.paths.units}/${spec.unit}.d` },
     ...by.flatMap((one) => placesOf(spec, one)),
     '--',
     ...then,

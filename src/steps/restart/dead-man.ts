@@ -2,7 +2,7 @@
 
 import { type Command, changes, script } from '../../base/command.ts'
 import type { Armed } from '../../cluster/stop/all.ts'
-import { OldOrNew, type Sides } from '../../cluster/stop/old-or-new.ts'
+import { OldOrNew, readDecision, type Sides } from '../../cluster/stop/old-or-new.ts'
 import { clientRestartMaxMs, restartClientWords } from '../../evm/upgrade/restart-client.ts'
 import { endDeadMan, removeDeadMan } from '../../host/dead-man/commands.ts'
 import { deadManFiles } from '../../host/dead-man/place.ts'
@@ -21,16 +21,16 @@ import { putInPlace } from './new-files.ts'
 type Context = StepContext<RestartFacts>
 
 const decisionDir = ({ paths }: NodeSpec) => `${paths.evha}/restart`
-
+const placeOf = ({ source: { spec } }: Context) => ({
+  ...spec,
+  paths: { ...spec.paths, evha: decisionDir(spec) },
+})
 /** A run arms its switches only once, so their key needs no epoch. */
-export function decisionOf(context: Context): OldOrNew {
-  const { source, run, attempt } = context
-  const place = { ...source.spec, paths: { ...source.spec.paths, evha: decisionDir(source.spec) } }
-  return new OldOrNew(context, place, { run, attempt, epoch: 0 })
-}
+const keyOf = ({ run, attempt }: Context) => ({ run, attempt, epoch: 0 })
+const decisionOf = (context: Context) => new OldOrNew(context, placeOf(context), keyOf(context))
 
 export const armedIn = (context: Context): Armed | undefined =>
-  context.facts.weighRestart?.arms ? { key: decisionOf(context).key, hosts: context.nodes } : undefined
+  context.facts.weighRestart?.arms ? { key: keyOf(context), hosts: context.nodes } : undefined
 
 /** The swap itself replaces the files that nobody has edited. */
 export const giveFiles = (context: Context, { spec }: Host, files: 'new' | 'old'): Command =>
@@ -65,7 +65,8 @@ export const armSwitches = (context: Context): Promise<void> =>
 /** From the first of these commands until the members start, only evha can start the peers. */
 export async function chooseNew(context: Context): Promise<void> {
   const decision = decisionOf(context)
-  if (!context.dryRun && (await decision.read()) === 'committed') return
+  if (!context.dryRun && (await readDecision(context, placeOf(context), keyOf(context))) === 'committed')
+    return
   await decision.disarm(context.peers)
   await decision.commit()
 }

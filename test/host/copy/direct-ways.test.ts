@@ -5,8 +5,8 @@ import {
   withDirectCopy,
   worthBytes,
 } from '../../../src/host/copy/direct-ways.ts'
-import type { Host } from '../../../src/step-kit/step.ts'
 import type { Copy } from '../../../src/host/copy/store-list.ts'
+import type { Host } from '../../../src/step-kit/step.ts'
 import { recording } from '../../remote/recording.ts'
 import { nodeIn } from '../locally.ts'
 

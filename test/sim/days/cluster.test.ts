@@ -375,11 +375,9 @@ day(
     await today.expectExit(4, `${slower} --halt`)
     for (const name of namesOf(today))
       expect((await today.on(name, `systemctl start ${unit}`)).code).not.toBe(0)
+    for (const host of today.sim.hosts) today.sim.reboot(host)
     await today.makesNoBlock(60_000)
-    for (const name of namesOf(today))
-      expect((await today.on(name, `systemctl show ${unit} --property=UnitFileState`)).stdout).toContain(
-        'disabled',
-      )
+    expect(namesOf(today).filter((name) => today.isUp(name))).toEqual([])
     expect(await today.run(0, `resume ${confirm('start')}`)).toMatchObject({
       outcome: 'restarted',
       forks: [],

@@ -3,7 +3,7 @@ import { EvhaError } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { orSilent } from '../../../cluster/single/unseen.ts'
-import { carefulOn, holdMembers, type Stopping } from '../../../cluster/stop/all.ts'
+import { type Around, carefulOn, holdMembers } from '../../../cluster/stop/all.ts'
 import { fencingToken } from '../../../host/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
@@ -41,7 +41,7 @@ export async function holdDown(
     })
   const stopAll = await holdMembers(context, context.nodes, 'rollback', armed)
   const readDa = await sealFirst(context, when === 'first')
-  const around: Stopping['around'] = async (host, stop) => {
+  const around: Around = async (host, stop) => {
     const { spec } = host
     const careful = carefulOn(host, armed)
     // A repeated call runs while the chain is down, and mostly finds nothing to do.

@@ -1,6 +1,6 @@
 import { done, fact, notYet, type Step } from '../../../step-kit/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
-import { decisionOf, switchSourceOver } from './decision.ts'
+import { decisionNow, decisionOf, switchSourceOver } from './decision.ts'
 import { spareMembers } from './start-waiting.ts'
 
 /**
@@ -23,7 +23,7 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
   },
   verify: async (context) => {
     const { source } = context
-    if ((await decisionOf(context).read()) !== 'committed')
+    if ((await decisionNow(context)) !== 'committed')
       return notYet(`${source.spec.name}: the decision file does not say "committed" yet`)
     return done({ over: [source.spec.name, ...fact(context, 'startWaiting').waits] })
   },

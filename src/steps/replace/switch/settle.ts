@@ -7,7 +7,7 @@ import { onEach, runOk } from '../../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../../../step-kit/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { readSide } from '../next.ts'
-import { decisionOf } from './decision.ts'
+import { decisionNow, decisionOf } from './decision.ts'
 import { hostsThat, named, type ReplaceContext, sidesOf } from './sides.ts'
 import { putBack, startAsBefore } from './swap.ts'
 
@@ -51,7 +51,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
   verify: async (context, measured) => {
     const times = context.facts.settle?.times ?? 0
     const waiting = (await waitingNow(context)).map(({ spec }) => spec.name)
-    const decision = await decisionOf(context).read()
+    const decision = await decisionNow(context)
     if (decision === 'open') return notYet(`${context.source.spec.name}: the decision is still open`)
     if (decision === 'committed')
       return done({ isOver: true, over: [...new Set([context.source.spec.name, ...waiting])], times })
