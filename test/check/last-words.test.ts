@@ -75,6 +75,26 @@ test.each([
   expect(cause?.cure).toMatch(cure)
 })
 
+const endedBy = (how: string, result?: string) => [
+  starting,
+  started,
+  `ev-node.service: Main process exited, ${how}`,
+  failed(result),
+]
+
+test.each([
+  [endedBy('code=exited, status=203/EXEC'), /chmod a\+x/],
+  [endedBy('code=exited, status=217/USER'), /names the step that fails/],
+  [endedBy('code=exited, status=2/INVALIDARGUMENT', 'watchdog'), /WatchdogSec=/],
+  [endedBy('code=killed, status=31/SYS', 'signal'), /SystemCallFilter=/],
+  [ends('truncate /h/data/00001.mem: file too large'), /LimitFSIZE=/],
+  [ends('create transport: listen tcp 10.0.0.2:5001: bind: address already in use'), /ss -ltnp/],
+])('no repair is advised for a fault of the host: %j', (lines, cure) => {
+  const cause = causeOf('activating start-pre', 4, lines)
+  expect(cause?.cure).toMatch(cure)
+  expect(cause?.cure).not.toMatch(/^evha repair/)
+})
+
 test('so is systemd, when it runs no command', () => {
   expect(causeOf('inactive dead', 0, ['Assertion failed for ev-node.service - ev-node.'])).toMatchObject({
     id: 'member-stopped',

@@ -1,4 +1,4 @@
-import { type Advice, advice, cited } from '../../base/advice.ts'
+import { type Advice, advice, cited, ifSo } from '../../base/advice.ts'
 import { exceedsBlob, largerBuild } from '../blob-limit.ts'
 
 /** The meaning of a node's last error. */
@@ -123,6 +123,39 @@ export const knownErrors: readonly Entry[] = [
     'the node has too little memory',
     ({ unit }) =>
       `see what limits it: \`free -m\`, and \`systemctl show ${unit} -p MemoryMax -p LimitAS -p LimitDATA\`; give it more, then restart the node`,
+    false,
+  ),
+  // systemd or the kernel has ended the node, whatever its store holds.
+  byHand(
+    /status=203\/EXEC/,
+    "systemd cannot execute the node's program",
+    ({ unit }) =>
+      `\`systemctl show ${unit} -p ExecStart\` names the program. Make it executable with chmod a+x, on a mount without noexec, or copy it from another member; then restart the node`,
+    false,
+  ),
+  byHand(
+    /code=exited, status=2[0-4]\d\/[A-Z]|Failed with result 'resources'/,
+    "systemd cannot set up the node's process as its unit says",
+    ({ name, unit }) =>
+      advice`\`systemctl status ${unit}\` names the step that fails. Provide the user, directory or file that it needs, or correct the unit; then restart the node. If the node's home is gone: ${ifSo(cited('repair', { node: name }))}`,
+    false,
+  ),
+  byHand(
+    /Failed with result 'watchdog'/,
+    "systemd's watchdog ends the node, which sends it no sign of life",
+    'take WatchdogSec= out of the unit and its drop-ins; then type systemctl daemon-reload, and restart the node',
+    false,
+  ),
+  byHand(
+    /status=31\/SYS/,
+    'the kernel ends the node at a system call that its unit forbids',
+    'take SystemCallFilter= out of the unit and its drop-ins, or set it to @system-service; then type systemctl daemon-reload, and restart the node',
+    false,
+  ),
+  byHand(
+    /file too large|status=25\/XFSZ/,
+    'the node may not write a file as large as its database needs',
+    'take LimitFSIZE= out of the unit and its drop-ins; then type systemctl daemon-reload, and restart the node',
     false,
   ),
   byHand(
@@ -410,7 +443,7 @@ export const knownErrors: readonly Entry[] = [
     "the interface does not have the node's listen address: the link is down, or the address is wrong",
     'bring the link up, or give the node an address that `ip address` shows; the service needs StartLimitIntervalSec=0 to come back by itself',
   ),
-  entry(
+  byHand(
     /address already in use/,
     'another process listens there, or this node left its own listener open when it was elected',
     'find it with `ss -ltnp`; if it is the node itself, restart it; otherwise give one of the two another port',
