@@ -116,7 +116,7 @@ export const isUntrusted = (answer: Answer<unknown>): boolean =>
 /** Why there was no answer, in the same words each time. */
 export function wordsOf(answer: Exclude<Answer<unknown>, { readonly kind: 'ok' }>): string {
   if (answer.kind === 'timeout') return 'no answer in time'
-  if (answer.kind === 'closed') return isUntrusted(answer) ? answer.why.slice(0, 200) : 'nobody listens'
+  if (answer.kind === 'closed') return isUntrusted(answer) ? answer.why.slice(0, 200) : 'the connection fails'
   if (answer.kind !== 'refused') return 'its answer cannot be read'
   return answer.status === 401 || answer.status === 403
     ? 'it refuses the token'

@@ -54,7 +54,7 @@ test('there is no stop when DA has fallen silent, or has ended, a second before 
   expect(silent).toContain('DA on da:7980 has not answered for 8.0 s (no answer in time)')
   vi.setSystemTime(0)
   expect(await stop((atMs) => (atMs < holdMs - 1_000 ? answersAfter(5) : refused()))).toContain(
-    'nobody listens',
+    'the connection fails',
   )
 })
 

@@ -134,6 +134,32 @@ test.each([
   expect(nowMs).toBe(tookMs)
 })
 
+test('the end of a process that goes while check looks is quoted, and not an older failure', async () => {
+  let nowMs = 0
+  const ended = (status: string) =>
+    `1800000000.0 h systemd[1]: ev-node.service: Main process exited, ${status}\n`
+  const remote = recording('node-1', ({ argv }) => {
+    const isOver = nowMs > 3_000
+    return argv.join(' ').includes('journal')
+      ? { stdout: ended(isOver ? 'code=killed, status=9/KILL' : 'code=exited, status=1/FAILURE') }
+      : { stdout: `LoadState=loaded\nActiveState=active\nNRestarts=4\nInvocationID=${isOver ? 'b' : 'a'}\n` }
+  })
+  const host = { spec: nodeIn('/d'), remote }
+  const closed = async () => ({ kind: 'closed', why: '' })
+  const context = {
+    nodes: [host],
+    source: host,
+    now: () => nowMs,
+    sleep: async (ms: number) => {
+      nowMs += ms
+    },
+    rpc: () => new Proxy({}, { get: () => closed }),
+    signal: new AbortController().signal,
+  } as unknown as NodesContext
+  const [seen] = (await inspectStanding(context)).nodes
+  expect(seen?.log).toMatchObject({ value: { ending: expect.stringContaining('9/KILL') } })
+})
+
 test('pruned blocks count neither as compared nor as skipped', async () => {
   const block = (height: number) =>
     height > 850 ? { kind: 'ok', value: { hash: 'h' } } : { kind: 'missing' }

@@ -95,6 +95,13 @@ test.each([
   expect(cause?.cure).not.toMatch(/^evha repair/)
 })
 
+test('a node that is killed for an unknown cause gets a repair only after a look at its host', () => {
+  expect(causeOf('activating start-pre', 4, endedBy('code=killed, status=9/KILL', 'signal'))).toMatchObject({
+    what: expect.stringContaining('evha knows no cause'),
+    cure: expect.stringMatching(/^find out why it is killed.*no fault of the host: evha repair/),
+  })
+})
+
 test('so is systemd, when it runs no command', () => {
   expect(causeOf('inactive dead', 0, ['Assertion failed for ev-node.service - ev-node.'])).toMatchObject({
     id: 'member-stopped',

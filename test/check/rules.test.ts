@@ -171,6 +171,16 @@ test.each<[string, readonly Changes[], readonly string[]]>([
     ['warns guard-cannot-read-da node-2'],
   ],
   [
+    'a guard that cannot write says the same',
+    [
+      on(2, {
+        guardOnDa: { value: 'header-not-found' },
+        places: { value: [{ writer: 'guard', dir: '/run/evha/guard', result: 'ENOSPC', disk: null }] },
+      }),
+    ],
+    ['blocks disk-full node-2'],
+  ],
+  [
     'a DA node is on another network',
     [on(1, { 'da.tip.network': 'mocha-4' })],
     ['blocks da-other-network node-1'],

@@ -49,6 +49,13 @@ import {
   namesListener,
 } from '../../src/evnode/config/listeners.ts'
 import { whyNotDiffer } from '../../src/evnode/config/may-differ.ts'
+import {
+  inPlaceOfMembers,
+  isAt,
+  listenAddress,
+  outsideOf,
+  peerIn,
+} from '../../src/evnode/config/p2p-peers.ts'
 import { configProblems } from '../../src/evnode/config/problems.ts'
 import { withKeyIn } from '../../src/evnode/config/raft-changes.ts'
 import { settingText, typedWord } from '../../src/evnode/config/scalar.ts'
@@ -62,7 +69,13 @@ import { decodeDataBlob, decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
 import { cosmosProblem, readGenesis } from '../../src/evnode/genesis.ts'
 import { objectOr } from '../../src/evnode/json.ts'
-import { endingIn, failureIn, refusedStartIn, sinceFailedStart } from '../../src/evnode/log/ending.ts'
+import {
+  endingIn,
+  failureIn,
+  refusedStartIn,
+  sinceFailedStart,
+  wasKilled,
+} from '../../src/evnode/log/ending.ts'
 import {
   explainError,
   isDiskFull,
@@ -408,6 +421,12 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['endingIn', endingIn, log],
   ['sinceFailedStart', sinceFailedStart, log],
   ['refusedStartIn', refusedStartIn, 'Starting a\nno\na.service: Control process exited, code=exited'],
+  ['wasKilled', wasKilled, 'Main process exited, code=killed, status=9/KILL'],
+  ['peerIn', peerIn, '/ip4/10.0.0.1/tcp/7676/p2p/12D3KooW'],
+  ['isAt', (text) => isAt(text, { address: '10.0.0.1', p2pPort: 7676 }), '/ip4/10.0.0.1/tcp/7676'],
+  ['outsideOf', (text) => outsideOf(text.split(','), [peerIn(text)]), '/ip4/10.0.0.1/tcp/7676/p2p/a,/dns/b'],
+  ['inPlaceOfMembers', (text) => inPlaceOfMembers(text.split(','), ['10.0.0.2']), '/ip4/10.0.0.1/tcp/7676'],
+  ['listenAddress', (text) => listenAddress(text, 7676), '10.0.0.1'],
   ['outlastsRepair', outlastsRepair, 'failed to load node config: no'],
   ['lacksTxSigner', lacksTxSigner, 'query DA signer account'],
   ['defaultsIn', defaultsIn, '  --evnode.a.b duration   a wait (default 1s)'],

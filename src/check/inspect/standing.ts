@@ -54,7 +54,8 @@ export async function inspectStanding(
     return {
       spec: one.host.spec,
       status: statusOf(one),
-      log: (await logs[k]) ?? notAsked,
+      // The first reading lacks the end of a process that has not stayed up, and would show an older failure as its cause.
+      log: ifKnown(hasStayedUp) === false ? await logOf(context, one) : ((await logs[k]) ?? notAsked),
       later: isSilentNow
         ? { unknown: 'it answered once, and then stopped answering' }
         : 'value' in hasStayedUp

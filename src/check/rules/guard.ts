@@ -5,6 +5,7 @@ import { keeperFile, writeDaStart } from '../../chain/da/start-height.ts'
 import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardSilenceMaxMs, remediesMax } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
+import { writeErrors } from '../../host/places/places.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import {
@@ -54,8 +55,10 @@ export const guardRules: readonly Rule[] = [
       ...(produces === true ? [] : doubts(own)),
     ]
   }),
-  ofEachNode("its guard's access to DA", 'onlyWarns', ({ spec, guardOnDa, da }) => {
+  ofEachNode("its guard's access to DA", 'onlyWarns', ({ spec, guardOnDa, da, places }) => {
     const lack = known(guardOnDa)
+    // A guard that cannot write has a finding of its own, whatever it then says of DA.
+    if (ifKnown(places)?.some(({ writer, result }) => writer === 'guard' && result in writeErrors)) return []
     // A DA node that fails evha too has a finding of its own.
     if (['', 'ok', 'node-silent'].includes(lack) || ifKnown(da)?.head.kind !== 'ok') return []
     return [

@@ -1,6 +1,6 @@
 // Why a member is out, in the words of whichever has failed: its node, a command before its start, or systemd.
 import { type Advice, advice, ifSo, onHost } from '../../base/advice.ts'
-import type { RefusedStart } from '../../evnode/log/ending.ts'
+import { type RefusedStart, wasKilled } from '../../evnode/log/ending.ts'
 import { explainError, type KnownError, outlastsRepair } from '../../evnode/log/errors.ts'
 import type { Seat } from '../roster.ts'
 
@@ -21,6 +21,13 @@ export function lastWordsOf({ spec, is, status, log }: Seat, repair: Advice | nu
   const words = ending ?? log?.error ?? ''
   const quoted = ending ?? (words === '' ? '' : `the node logged: ${words}`)
   const error = hasFailed ? explainError(words, spec) : undefined
+  if (error === undefined && is === 'restarts' && repair !== null && wasKilled(words)) {
+    const read = onHost(spec.name, `journalctl -u ${spec.unit} -n 50`)
+    return {
+      quoted,
+      ownCure: advice`find out why it is killed, ${read}. If that shows no fault of the host: ${ifSo(repair)}`,
+    }
+  }
   if (error === undefined || !outlastsRepair(words)) return { quoted, error }
   const start = is === 'stopped' ? `. To start it: systemctl start ${spec.unit}` : ''
   return { quoted, error, ownCure: advice`on ${spec.name}: ${error.cure}${start}` }

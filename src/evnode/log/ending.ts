@@ -10,6 +10,9 @@ export function failureIn(message: string): string | undefined {
   return said?.includes('status=0/') ? undefined : said
 }
 
+/** The process has not ended by itself, so nothing points to its store. */
+export const wasKilled = (ending: string): boolean => ending.includes('code=killed, status=9/KILL')
+
 /** systemd's lines about one end lie this close together. */
 const systemdLinesMax = 4
 const charsMax = 200
