@@ -240,6 +240,8 @@ export interface Upkeep {
   readonly unsavedRules?: string
   /** Its guard cannot filter, and refuses every start of the node. */
   readonly lacksIptables?: true
+  /** Nobody reaches the node's RPC, so its guard keeps ending it. */
+  readonly isLoopbackDown?: true
   /** Why its clock is NaN. */
   readonly unmeasured?: readonly Unmeasured[]
 }

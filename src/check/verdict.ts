@@ -9,7 +9,7 @@ import { fencedOut, membersAgree, namespacesRecorded } from './rules/agreement.t
 import { sameChain, sameOnDa } from './rules/chains.ts'
 import { clockRules } from './rules/clock.ts'
 import { daRules } from './rules/da.ts'
-import { guardRules, withoutFilter } from './rules/guard.ts'
+import { guardRules, onUnfitHosts } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
 import { behindDisagreement, sameMembers, strangerFindings } from './rules/membership.ts'
 import { movesLead, outcomeRules, restoresFiles } from './rules/outcomes.ts'
@@ -66,7 +66,7 @@ const rules: readonly Rule[] = [
 export function judge(whole: Snapshot): Verdict {
   const strangers = strangerFindings(whole, rosterOf(whole))
   const nodes = whole.nodes.filter(({ spec }) => !strangers.some(({ host }) => host === spec.name))
-  return verdictOf({ ...whole, nodes }, rules, strangers, [...fencedOut(whole), ...withoutFilter(whole)])
+  return verdictOf({ ...whole, nodes }, rules, strangers, [...fencedOut(whole), ...onUnfitHosts(whole)])
 }
 
 /** The same by the rules that need only the chain's part of the snapshot. */

@@ -77,6 +77,12 @@ test.each([
   })
 })
 
+test('a loopback that is down is named, in the place of a repair', () => {
+  const changes = [is(1, 'crashing'), on(1, { 'settings.upkeep.isLoopbackDown': true })]
+  expect(foundWith(...changes)).toEqual(['blocks guard-stopped node-1'])
+  expect(judged(snapshotWith(...changes)).cause?.cure).toBe('on node-1: ip link set lo up')
+})
+
 test('the host says whether it has iptables, in either form', () => {
   const dir = scratch()
   const lacks = () => {

@@ -608,6 +608,8 @@ const inResult = (json: string) => `{"jsonrpc":"2.0","id":1,"result":${json}}`
 /** Functions of src/evnode whose text or bytes come from evha itself, and not from a host. */
 const makers = new Set([
   'leaderCheck',
+  'memberList',
+  'asSingle',
   'followerCheck',
   'memberDropIn',
   'singleCheck',

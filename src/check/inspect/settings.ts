@@ -146,7 +146,8 @@ echo "clock=$(now_ms 2>&1 | head -n 1)"
 systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
 echo "unsaved=$(unsaved_rules)"
 PATH=$PATH:/usr/sbin:/sbin
-command -v iptables >/dev/null || command -v iptables-legacy >/dev/null || echo iptables=missing`,
+command -v iptables >/dev/null || command -v iptables-legacy >/dev/null || echo iptables=missing
+echo "loopback=$(cat /sys/class/net/lo/operstate 2>/dev/null)"`,
       spec.unit,
     ),
     // firewalld is slow to answer on a busy host.
@@ -166,6 +167,7 @@ export function readUpkeep(text: string): Upkeep {
     clockMs: number('its clock', value('clock')),
     unmeasured,
     ...(value('iptables') === 'missing' ? { lacksIptables: true } : {}),
+    ...(value('loopback') === 'down' ? { isLoopbackDown: true } : {}),
     ...(value('unsaved') === '' ? {} : { unsavedRules: value('unsaved') }),
   }
 }

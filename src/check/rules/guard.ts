@@ -45,11 +45,7 @@ export const guardRules: readonly Rule[] = [
     const own = known(settings)
     return [
       ...guardFindings(own),
-      ...(cannotFilter(own)
-        ? [withoutIptables(own)]
-        : is === 'in'
-          ? [...stoppedGuard(own), ...frozenGuard(own)]
-          : []),
+      ...(unfitHost(own) ?? (is === 'in' ? [...stoppedGuard(own), ...frozenGuard(own)] : [])),
       ...leak(own, is === 'in'),
       ...spentBudget(own),
       ...(produces === true ? [] : doubts(own)),
@@ -147,13 +143,25 @@ function revival(spec: NodeSpec, start: Command['argv']): Fix {
   }
 }
 
-const cannotFilter = ({ spec, upkeep, guardDrift }: MemberSettings) =>
-  upkeep.lacksIptables === true && guardDrift !== guardFiles(spec).dropIn
+/** Why no guard can work on this host; null when one can. */
+function unfitHost(own: MemberSettings): Finding[] | null {
+  const { spec, upkeep, guardDrift } = own
+  if (upkeep.isLoopbackDown) return [withoutLoopback(own)]
+  return upkeep.lacksIptables && guardDrift !== guardFiles(spec).dropIn ? [withoutIptables(own)] : null
+}
 
-/** The members whose guard refuses every start, whatever a repair does. */
-export const withoutFilter = ({ nodes }: Snapshot): string[] =>
+const withoutLoopback = ({ spec }: MemberSettings): Finding =>
+  blocks('guard-stopped', spec.name, {
+    what: "its host's loopback is down, so its guard cannot work",
+    why: 'neither the guard nor evha reaches the node, and the guard keeps ending it',
+    cure: onHost(spec.name, 'ip link set lo up'),
+    evidence: '/sys/class/net/lo/operstate says down',
+  })
+
+/** The members whose guard keeps them out, whatever a repair does. */
+export const onUnfitHosts = ({ nodes }: Snapshot): string[] =>
   nodes.flatMap(({ spec, settings }) =>
-    'value' in settings && cannotFilter(settings.value) ? spec.name : [],
+    'value' in settings && unfitHost(settings.value) !== null ? spec.name : [],
   )
 
 function withoutIptables({ spec }: MemberSettings): Finding {

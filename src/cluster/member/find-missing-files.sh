@@ -18,7 +18,11 @@ setpriv=/usr/bin/setpriv
 as_user() { "$setpriv" --reuid "$user" --regid "${groups%%,*}" --groups "$groups" -- "$@" 2>/dev/null; }
 cd /
 # Root reads everything. A user who cannot enter the home from here has other mounts or rights in the unit.
-if [ -z "$groups" ] || ! as_user test -x "$home"; then user=; fi
+# Or the user has got another number, and the home is nobody's now.
+if [ -z "$groups" ]; then user=
+elif ! as_user test -x "$home"; then
+  if [ "$(stat -L -c %U "$home" 2>/dev/null)" = UNKNOWN ]; then echo "file $home"; else user=; fi
+fi
 unreadable_in() {
   as_user find "$1/" '(' -name evha-old -o -name lost+found ')' -prune -o '(' ! -readable -o -type d ! -executable ')' -print -quit
 }

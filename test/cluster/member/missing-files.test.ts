@@ -2,6 +2,7 @@
 
 import {
   chmodSync,
+  chownSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -141,5 +142,11 @@ test.runIf(process.getuid?.() === 0)(
     expect([lost, unreadable]).toEqual([[], ['passphrase', 'data/testapp', 'raft'].map(at)])
     expect(run(giveFiles(spec, 'nobody', unreadable)).code).toBe(0)
     expect(lacks()).toBe('')
+    // The user has got another number.
+    chownSync(spec.home, 47_110, 47_110)
+    chmodSync(spec.home, 0o750)
+    expect(filesIn(lacks()).unreadable).toContain(spec.home)
+    expect(run(giveFiles(spec, 'nobody', filesIn(lacks()).unreadable)).code).toBe(0)
+    expect([lacks(), statSync(spec.home).uid]).toEqual(['', 65_534])
   },
 )
