@@ -10,7 +10,7 @@ import { advises } from '../advice.ts'
 import { type Build, buildText } from '../builds.ts'
 import { blockBelow, recipe } from '../documented.ts'
 import { types, writes } from '../fixes.ts'
-import { backUp, restore } from '../hosts/backups.ts'
+import { backUp, backupStages, restore } from '../hosts/backups.ts'
 import { clockStages } from '../hosts/clock.ts'
 import { runCommandOnHost, specOf } from '../hosts/commands.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
@@ -149,6 +149,7 @@ journey(
       upgrade: onHosts(3),
       keepalived: onHosts(3, { intake }),
       outcomes: onHosts(3, { intake }),
+      backup: onHosts(3, { intake }),
       'slow-link': onHosts(3),
       reverted: onHosts(3),
       clock: onHosts(3, { intake }),
@@ -156,6 +157,7 @@ journey(
   },
   (stage, setUp) => {
     if (setUp === 'outcomes') return outcomeStages(stage)
+    if (setUp === 'backup') return backupStages(stage)
     if (setUp === 'clock') return clockStages(stage)
     if (setUp === 'reverted') return revertedStages(stage)
     if (setUp === 'slow-link') return slowLinkStages(stage)

@@ -1,4 +1,5 @@
 import { advice, thenResume } from '../../base/advice.ts'
+import { setStartHeight } from '../../chain/da/start-height.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { stopForGood } from '../../cluster/stop/member.ts'
 import { stopFullNode } from '../../evm/warm-up/end.ts'
@@ -10,6 +11,7 @@ import { configOn } from '../../host/systemd/started-node.ts'
 import { onEach, runOk, stuck } from '../../step-kit/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step-kit/step.ts'
 import { compare } from './compare.ts'
+import { daStartOf } from './da-start.ts'
 import type { RecoverFacts } from './facts.ts'
 import { openStore, startAsFullNode, waitUntilFetched } from './full-node.ts'
 import { livePeers } from './lost.ts'
@@ -83,6 +85,8 @@ async function choose(context: RecoverContext) {
   const [top] = branches[0]?.stores ?? []
   const host = top === undefined || forkAt === null ? highest : hostNamed(context, top.name)
   const state = await context.rpc(host).state()
+  if (state.kind === 'ok')
+    await runOk(context, host, setStartHeight(host.spec, await daStartOf(context, host)))
   await onEach(hosts, (one) => close(context, one))
   // The state of an EVM chain is in its client, and an empty root is no state.
   const hasState =

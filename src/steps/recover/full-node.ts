@@ -1,6 +1,8 @@
 // A member's own unit as a full node on its own store. A full node signs nothing.
 
+import { advice, cited } from '../../base/advice.ts'
 import { hostPort } from '../../base/host-port.ts'
+import { duration } from '../../base/time-words.ts'
 import { WhyNot } from '../../base/why-not.ts'
 import { counterOf } from '../../chain/da/progress.ts'
 import { heightOf } from '../../chain/head.ts'
@@ -22,7 +24,7 @@ import { eventsIn } from '../../host/systemd/log.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { startAgain } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { orNull, runOk, until } from '../../step-kit/run-command.ts'
+import { orNull, runOk, stuck, until } from '../../step-kit/run-command.ts'
 import { fact, type Host } from '../../step-kit/step.ts'
 import type { RecoverContext } from './survey.ts'
 import { withWarmUp } from './warm-ups.ts'
@@ -102,7 +104,7 @@ export async function waitUntilFetched(
   wanted: Wanted,
 ): Promise<WhyNot | null> {
   let [head, included, risenMs, refusal] = [0, 0, context.now(), '']
-  await until(context, { timeoutMs: fetchMaxMs, everyMs: 200 }, async () => {
+  const isOver = await until(context, { timeoutMs: fetchMaxMs, everyMs: 200 }, async () => {
     const now = (await heightOf(context, host)) ?? 0
     if (now === 0) {
       const events = await newestLog(context, host)
@@ -121,5 +123,11 @@ export async function waitUntilFetched(
     const patienceMs = hasAll ? (wanted.hasPeers ? quietMs : 0) : progressMs
     return refusal !== '' || context.now() - risenMs >= patienceMs ? true : null
   })
+  // The gate would offer to sign the blocks again that are still coming.
+  if (isOver === null)
+    throw stuck(
+      `${host.spec.name} still fetches blocks after ${duration(fetchMaxMs)}: it has block ${head} of ${wanted.height}`,
+      advice`${cited('resume')} goes on`,
+    )
   return refusal === '' ? null : new WhyNot(refusal)
 }

@@ -6,8 +6,6 @@ import { advice, onHost, thenResume } from '../../base/advice.ts'
 import { type Command, changes, script } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { WhyNot } from '../../base/why-not.ts'
-import { counterOf } from '../../chain/da/progress.ts'
-import { startHeightFor } from '../../chain/da/start-height.ts'
 import { heightOf } from '../../chain/head.ts'
 import { offlineHeight, withStoreSettings } from '../../chain/offline-height.ts'
 import { removeFullNode, stopFullNode } from '../../evm/warm-up/end.ts'
@@ -19,7 +17,6 @@ import { listenAddress } from '../../evnode/config/p2p-peers.ts'
 import { withoutRaft } from '../../evnode/config/raft-changes.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
-import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { rollbackArgv } from '../../evnode/store/store.ts'
 import { fullNodeUnit } from '../../evnode/unit/full-node.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
@@ -33,6 +30,7 @@ import { configPath, genesisPath, unitPath } from '../../host/systemd/unit-files
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runExact, runOk, stuck, succeeds } from '../../step-kit/run-command.ts'
 import { fact, type Host } from '../../step-kit/step.ts'
+import { daStartOf } from './da-start.ts'
 import type { RecoverFacts } from './facts.ts'
 import { neverOnDa, openStore, servingAt, waitUntilFetched } from './full-node.ts'
 import type { RecoverContext } from './survey.ts'
@@ -42,8 +40,6 @@ import { withWarmUp } from './warm-ups.ts'
 const provingBlocks = 2
 /** How many blocks the copy goes back, in turn; after that it begins empty. */
 const depths = [provingBlocks, 64, 4_096]
-/** A later block's data may lie some DA heights below its header. */
-const daMargin = 10
 const longMs = 6 * 3_600_000
 
 const cloneStore = (says: string, { home }: NodeSpec, user: string, to: string): Command =>
@@ -91,12 +87,9 @@ export async function recompute(
     context.tell(
       `${name}: computing the application's state again from ${from === 0 ? 'the first block' : `block ${from}`}, in a copy of its store`,
     )
-    await installCopy(
-      context,
-      host,
-      peers,
-      outside === null ? neverOnDa : await daStartFor(context, host, from),
-    )
+    // The copy must see the blocks above `from` on DA again, or its DA-included height would stay.
+    const daStart = outside === null ? neverOnDa : from && (await daStartOf(context, host, from))
+    await installCopy(context, host, peers, daStart)
     if (from === 0) {
       await runOk(context, host, remove('empty the copy', [data]))
       await runOk(context, host, makeDirs('0750', user, [data]))
@@ -133,13 +126,6 @@ async function readHeightOrStopCopy(context: RecoverContext, host: Host, mayRun:
   if (running !== null) return running
   await stopFullNode(context, host)
   return offlineHeight(context, fullNodeOf(host))
-}
-
-/** The copy must see the blocks above `from` on DA again, or its DA-included height would stay. */
-async function daStartFor(context: RecoverContext, host: Host, from: number): Promise<number> {
-  if (from === 0) return 0
-  const at = (await counterOf(context, host, counterKeys.daHeightOf(from))) ?? 0
-  return at === 0 ? startHeightFor(context, host) : Math.max(1, at - daMargin)
 }
 
 async function installCopy(
