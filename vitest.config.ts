@@ -47,7 +47,6 @@ const everyProject = {
 
 export default defineConfig({
   test: {
-    // A journey waits half of its time, so three keep two cores busy. With more, nodes miss their heartbeats.
     maxWorkers: 3,
     sequence: { sequencer: LongestFirst },
     projects: [
@@ -73,6 +72,8 @@ export default defineConfig({
           expect: { poll: { timeout: 120_000, interval: 500 } },
           // A case of the stand-in is a handful of processes.
           maxConcurrency: 2,
+          // A cluster's nodes and guards take half a core even while its journey waits. Three of them leave too little for the work.
+          ...(isQuick ? {} : { maxWorkers: 2 }),
           // After the others, which would take the processor from the nodes.
           sequence: { groupOrder: isQuick ? 0 : 1 },
         },
