@@ -174,6 +174,8 @@ frontend handed-over
 .if version_atleast(2.6)
   filter lua.count_body
 .endif
+  # A user's request comes here in chunks, or right after a reload.
+  http-request use-service lua.assume_share if { path ${stillPassing} } !{ req.hdr(transfer-encoding) -m found }
   default_backend chain
 
 backend chain
@@ -211,7 +213,7 @@ export const luaPeer = (name: string, { host, port }: HostPort): string =>
   `name = "${name}", host = "${host}${host.includes(':') ? ':' : ''}", port = ${port}`
 
 /** The program beside `proxyConfig`. Each part uses the local names of those before it. */
-export function nodeProgram({ chain, targets, isLazy, pace, proxies, place = 0 }: ProxyPlan): string {
+export function nodeProgram({ chain, socket, targets, isLazy, pace, proxies, place = 0 }: ProxyPlan): string {
   // A faster chain counts as a usual one, so that most changes of its settings leave the proxy as it is.
   const atLeastUsual = (ms = 0) => Math.max(ms, 1_000)
   const queuedMs = queuedAfterMs({ scrapeIntervalMs: atLeastUsual(pace?.scrapeIntervalMs) })
@@ -219,12 +221,16 @@ export function nodeProgram({ chain, targets, isLazy, pace, proxies, place = 0 }
 local single, waitMaxMs, transactionBytesMax = "${single}", ${waitMaxMs}, ${transactionBytesMax(chain)}
 local isLazy, blockMs, queuedAfterMs = ${isLazy}, ${atLeastUsual(pace?.blockTimeMs)}, ${queuedMs}
 local proxies, place, portionBytes, seenBytesMax = ${proxies}, ${place}, ${portionBytes}, ${seenBytesMax}
+local newest, stillPassing = { path = ${JSON.stringify(newestSocket(socket))}, timeoutMs = 1000 }, "${stillPassing}"
 local nodes = {
 ${targets.map(({ name, rpc }) => `  { ${luaPeer(name, rpc)} },`).join('\n')}
 }
 
 ${['wire', 'producer', 'pace', 'bodies'].map((part) => shellFile(`proxy-${part}.lua`)).join('\n')}`
 }
+
+/** The path at which the process before a reload tells the newest one that it still passes bytes on. */
+const stillPassing = '/evha-still-passing'
 
 export const newestSocket = (socket: string): string => `${socket.replace(/\.sock$/, '')}.new`
 

@@ -69,6 +69,24 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     await expectAllInSmallBlocks(node, sent, portionBytes + 512 * kib)
   })
 
+  test('the ends of chunked bodies that wait in the process before a reload count in the next one', async () => {
+    let isLate = true
+    const node = new Sequencer('node-1', true).run(() => !isLate)
+    const { port, reload } = await proxyOf([node])
+    const bodies = Array.from({ length: 2 }, () => request({ host, port, method: 'POST', agent: false }))
+    const answers = bodies.map(async (one) => (await once(one, 'response'))[0].resume().statusCode as number)
+    for (const one of bodies) one.write(Buffer.alloc(1_000, 'a'))
+    await looked(node)
+    const sent = [Promise.all(answers), post(port, 6, 600 * kib)]
+    await looked(node)
+    for (const one of bodies) one.end(Buffer.alloc(1.5 * mib, 'a'))
+    await looked(node)
+    await reload()
+    await looked(node)
+    isLate = false
+    await expectAllInSmallBlocks(node, sent, portionBytes + 512 * kib)
+  })
+
   test('the ends of chunked bodies wait for their turn, on a lazy chain too', async () => {
     let turns = 0
     const node = new Sequencer('node-1').run((queued) => queued > 0 && ++turns % 5 === 0)

@@ -14,9 +14,18 @@ local goneMs = 5000
 local idleMs = queuedAfterMs + blockMs + 30000
 
 -- The bytes that no block may have yet. They are those of the tickets `underWay`, and those that have `arrived` at the node.
+local unsealed, underWay, arrived = 0, {}, {}
+
 -- The process before this one may have just passed on a whole share.
-local unsealed = shareBytes - shareBytes // 8
-local underWay, arrived = {}, { { bytes = unsealed, atMs = beganMs, isAssumed = true } }
+local function assume_share()
+  local entry = { bytes = shareBytes - shareBytes // 8, atMs = now(), isAssumed = true }
+  for at = #arrived, 1, -1 do
+    if arrived[at].isAssumed then unsealed = unsealed - table.remove(arrived, at).bytes end
+  end
+  arrived[#arrived + 1], unsealed = entry, unsealed + entry.bytes
+end
+assume_share()
+
 -- The ends of bodies go first, because the node has the rest of them already.
 local ends, requests = { first = 1, last = 0 }, { first = 1, last = 0 }
 local lastId = 0
@@ -123,6 +132,19 @@ repeat_until_over(is_over, function()
   while arrived[1] and is_sealed(arrived[1]) do unsealed = unsealed - table.remove(arrived, 1).bytes end
   grant_all()
   core.msleep(50)
+end)
+
+-- The end of a body cannot move to the newest process, so that one leaves room for it.
+repeat_until_over(is_over, function()
+  if is(core.get_info().Stopping) then ask(newest, stillPassing, "", "Connection: close\r\n") end
+  core.msleep(100)
+end)
+
+core.register_service("assume_share", "http", function(applet)
+  assume_share()
+  applet:set_status(200)
+  applet:add_header("content-length", 0)
+  applet:start_response()
 end)
 
 -- A body in chunks gets its true turn at its end. This guess only keeps the node from holding many large ones until then.
