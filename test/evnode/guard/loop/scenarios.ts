@@ -838,7 +838,8 @@ export const scenarios = {
     await followsLive(host, 548)
     await host.elect()
     await host.rounds(1)
-    host.node.peers[1].admits = ({ from }) => from.id !== 'evha-queue'
+    // By its fault it ranks last, so only its claim gets it the lead.
+    host.node.peers[1].admits = ({ from }) => !['evha-queue', 'evha-sound'].includes(from.id)
     for (let k = 0; k < 60 && !electionsStarted(host).includes(1); k++) await makesBlock(host, 1)
     expect(electionsStarted(host)).toEqual([0, 1])
   }),
