@@ -160,13 +160,15 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     await makesBlocks(three)
   })
 
-  stage('evha is killed in a restart of all, and the hosts start the old files', async (hosts) => {
-    const three = threeOf(hosts)
-    await killedAfter(three, 'haltAll', 'restart RUNBOOK --config node.block_time=1300ms', 'restart')
-    await makesBlocks(three)
-    await expectExit(three, 5, 'resume')
-    await onAll(three, '! grep -q 1300ms /var/lib/ev-node/config/evnode.yaml')
-  })
+  // CI has this in test/sim/days/all-at-once.test.ts.
+  if (setUp !== 'new-chain')
+    stage('evha is killed in a restart of all, and the hosts start the old files', async (hosts) => {
+      const three = threeOf(hosts)
+      await killedAfter(three, 'haltAll', 'restart RUNBOOK --config node.block_time=1300ms', 'restart')
+      await makesBlocks(three)
+      await expectExit(three, 5, 'resume')
+      await onAll(three, '! grep -q 1300ms /var/lib/ev-node/config/evnode.yaml')
+    })
 
   // CI closes Raft's port in there-and-back, and has both findings in test/check.
   if (setUp !== 'new-chain')

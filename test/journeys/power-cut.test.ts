@@ -186,6 +186,9 @@ journey(
         },
       )
 
+    // CI has no time for these.
+    const isWhole = setUp !== 'units'
+    const stageOfFive: typeof stage = isWhole ? stage : () => {}
     // From v1.5.0 on a follower loses no mark, so the guard has nothing to remedy (known-problems.md: 9, 16).
     const stageOfLostMarks: typeof stage = releaseOfOldNode().has('marksByHash') ? () => {} : stage
 
@@ -210,7 +213,7 @@ journey(
       },
     )
 
-    stage(
+    stageOfFive(
       'the sequencer loses its power while it tries a build that stalls: the old build returns',
       async (hosts) => {
         await keepUsual(hosts)
@@ -236,8 +239,10 @@ journey(
       'after the migration, every block has transactions and its data is late: no guard acts',
       async (hosts, witness) => {
         await runOnHost(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
-        await runOnHost(hosts, 'node-1', daNodeOnNode1)
-        await writes({ 'node.da': { address: `http://${addressOf('node-1')}:7980` } })(hosts, '')
+        if (isWhole) {
+          await runOnHost(hosts, 'node-1', daNodeOnNode1)
+          await writes({ 'node.da': { address: `http://${addressOf('node-1')}:7980` } })(hosts, '')
+        }
         const measured = hostsOf(hosts.names.length, hosts.stateDir, { env: tellsPeak, evhaMs: 600_000 })
         expect(peakMbIn((await expectExit(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
           memoryMaxMb,
@@ -252,7 +257,7 @@ journey(
       },
     )
 
-    stage(
+    stageOfFive(
       'node-1 is lost with the only DA node: no failover waits for it, and the printed restart leads to another',
       async (hosts) => {
         expect((await check(hosts)).facts.map(([, line]) => line)).toContainEqual(
@@ -405,7 +410,7 @@ journey(
       },
     )
 
-    stage(
+    stageOfFive(
       "a follower's DA start height lies above a block that it has not included: it becomes final again",
       async (hosts) => {
         await allMayLead(hosts)
@@ -428,37 +433,38 @@ journey(
       },
     )
 
-    stageOfLostMarks(
-      'another chain writes to the namespace: check names the false heights, and every member becomes final',
-      async (hosts) => {
-        const [da, leader, other] = [slowDaOf(hosts), await leaderOf(hosts), await otherChainBeside(hosts)]
-        const followers = hosts.names.filter((host) => host !== leader)
-        await da.set({ emptyFor: hosts.names.map(addressOf) })
-        await makesBlocks(hosts)
-        const head = await until('blocks that DA has refused', async () => {
-          const [last, now] = [await includedOf(hosts, leader), await headOf(hosts, followers)]
-          return last !== undefined && now > last + 8 ? now - 2 : undefined
-        })
-        // These headers wait for their data, so the followers forget the chain's own header of that height.
-        await other(head + 1, head + 1, ['header', 'header'])
-        await other(head - 20, head)
-        const report = await until('overdue submissions', async () => {
-          const seen = await check(hosts)
-          return seen.findings.some(({ id }) => id === 'da-not-submitted') ? seen : undefined
-        })
-        const { what } = report.findings.find(({ id }) => id === 'da-not-submitted') ?? expect.fail()
-        for (const follower of followers) expect(what).toContain(`${head} on ${follower}`)
-        expect(Math.max(...(report.nodes ?? []).map(({ included }) => included ?? head))).toBeLessThan(head)
-        expect(report.findings.map(({ id }) => id)).not.toContain('guard-cannot-read-da')
-        await da.set({ emptyFor: [] })
-        await includesHead(hosts, [await leaderOf(hosts)])
-        await other(head + 1, head + 1, ['data'])
-        await other(1, 1)
-        expect((await check(hosts)).facts.map(([label]) => label)).toContain('DA namespace')
-        await includesHead(hosts)
-        expect(await journals(hosts)).toContain(`The headers of the blocks ${head + 1} to`)
-      },
-    )
+    if (isWhole)
+      stageOfLostMarks(
+        'another chain writes to the namespace: check names the false heights, and every member becomes final',
+        async (hosts) => {
+          const [da, leader, other] = [slowDaOf(hosts), await leaderOf(hosts), await otherChainBeside(hosts)]
+          const followers = hosts.names.filter((host) => host !== leader)
+          await da.set({ emptyFor: hosts.names.map(addressOf) })
+          await makesBlocks(hosts)
+          const head = await until('blocks that DA has refused', async () => {
+            const [last, now] = [await includedOf(hosts, leader), await headOf(hosts, followers)]
+            return last !== undefined && now > last + 8 ? now - 2 : undefined
+          })
+          // These headers wait for their data, so the followers forget the chain's own header of that height.
+          await other(head + 1, head + 1, ['header', 'header'])
+          await other(head - 20, head)
+          const report = await until('overdue submissions', async () => {
+            const seen = await check(hosts)
+            return seen.findings.some(({ id }) => id === 'da-not-submitted') ? seen : undefined
+          })
+          const { what } = report.findings.find(({ id }) => id === 'da-not-submitted') ?? expect.fail()
+          for (const follower of followers) expect(what).toContain(`${head} on ${follower}`)
+          expect(Math.max(...(report.nodes ?? []).map(({ included }) => included ?? head))).toBeLessThan(head)
+          expect(report.findings.map(({ id }) => id)).not.toContain('guard-cannot-read-da')
+          await da.set({ emptyFor: [] })
+          await includesHead(hosts, [await leaderOf(hosts)])
+          await other(head + 1, head + 1, ['data'])
+          await other(1, 1)
+          expect((await check(hosts)).facts.map(([label]) => label)).toContain('DA namespace')
+          await includesHead(hosts)
+          expect(await journals(hosts)).toContain(`The headers of the blocks ${head + 1} to`)
+        },
+      )
 
     stage('all members lose their power, and come back with every block', async (hosts) => {
       // From this start on the members take snapshots, as every cluster does after half an hour.

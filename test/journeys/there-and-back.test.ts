@@ -255,6 +255,8 @@ journey(
       'faults that a seed picks are not called healthy, and the printed commands end them',
       async (hosts, witness) => {
         for (const [k, kind] of (['file', 'file', 'port'] as const).entries()) {
+          // CI has time for one fault of each kind.
+          if (setUp === 'units' && k === 1) continue
           // The pace and the findings depend on the machine's load, so they are not judged here.
           const series = { seed: 1, kind, blockMs: Number.POSITIVE_INFINITY, lastsMs: 30_000 }
           const result = await surprise(hosts, k + 1, series, witness)

@@ -6,7 +6,7 @@ import { signerPath } from '../../src/host/systemd/unit-files.ts'
 import { explainRun } from '../../src/run/report/explain.ts'
 import { statusOf } from '../../src/run/report/report.ts'
 import { switchFiles } from '../../src/steps/replace/next.ts'
-import { sampleSeed, takesAll } from '../samples.ts'
+import { sampleSeed, someOf, takesAll } from '../samples.ts'
 import { mount, unwatched } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import type { SimHost } from './host.ts'
@@ -211,7 +211,7 @@ test.each([
   const { log } = await followPrinted({ verb, lost: [] })
   const points = log.filter((point) => point.state === state)
   expect(points).not.toEqual([])
-  for (const at of points.filter((_, k) => takesAll || k % 5 === 4))
+  for (const at of someOf(points, 6))
     await holds({
       verb,
       at,

@@ -18,7 +18,7 @@ test.each(['migrate', 'abort', 'rollback', ...later] as const)('%s', { timeout: 
   const plain = await followPrinted({ verb, lost: [] })
   expect(plain.wrong).toEqual([])
   const wrong: string[] = []
-  for (const [k, at] of sampleOf([...sampled(plain.log).entries()], 2))
+  for (const [k, at] of sampleOf([...sampled(plain.log).entries()], 3))
     for (const lost of minorities.filter((_, i) => takesAll || i === (sampleSeed + k) % minorities.length)) {
       if (!isLater(verb) && lost.includes('node-1') && needsSource.test(at.state)) continue
       // The run has recorded its block, so the lost host would be the sequencer of a finished run.

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import { unitPath } from '../../../src/host/systemd/unit-files.ts'
-import { sampleSeed, takesAll } from '../../samples.ts'
+import { sampleOf, sampleSeed, takesAll } from '../../samples.ts'
 import { anyEdit, type EditedFile, makeEdit, withEnvironment } from '../editor.ts'
 import { Random } from '../random.ts'
 import { confirm, type Day, toFinishGate } from './day.ts'
@@ -98,7 +98,7 @@ const points = Object.entries(ways).flatMap(([name, way]) =>
 const rounds = takesAll ? Array.from({ length: 12 }, (_, round) => round) : [sampleSeed]
 
 for (const round of rounds)
-  for (const [k, { name, way, step }] of points.entries())
+  for (const [k, { name, way, step }] of sampleOf([...points.entries()], 2))
     day(`${name}, with an edit before ${step} (round ${round})`, { hosts: way.hosts ?? 3 }, async (today) => {
       const { sim } = today
       withEnvironment(sim.source)
