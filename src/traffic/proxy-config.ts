@@ -208,9 +208,9 @@ ${unsized}
 ${lines((target) => roleBackend(target, targets[0], leaderCheck))}`
 }
 
-/** The fields of a peer in Lua. HAProxy would take the end of an IPv6 address for a port. */
+/** The fields of a peer in Lua. */
 export const luaPeer = (name: string, { host, port }: HostPort): string =>
-  `name = "${name}", host = "${host}${host.includes(':') ? ':' : ''}", port = ${port}`
+  `name = "${name}", host = "${host}", port = ${port}`
 
 /** The program beside `proxyConfig`. Each part uses the local names of those before it. */
 export function nodeProgram({ chain, socket, targets, isLazy, pace, proxies, place = 0 }: ProxyPlan): string {

@@ -69,6 +69,14 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     await expectAllInSmallBlocks(node, sent, portionBytes + 512 * kib)
   })
 
+  test.runIf(existsSync('/proc/net/if_inet6'))('a leader with an IPv6 address gets requests', async () => {
+    const node = new Sequencer('node-1', true).run()
+    const proxy = await proxyFor([noSingle, await node.start('::1')])
+    await proxy.listens()
+    await expect.poll(() => node.looks, soon).toBeGreaterThan(0)
+    expect(await post(proxy.port, 1, kib)).toEqual([200])
+  })
+
   test('the ends of chunked bodies that wait in the process before a reload count in the next one', async () => {
     let isLate = true
     const node = new Sequencer('node-1', true).run(() => !isLate)

@@ -16,11 +16,11 @@ import { haproxy, type ProxyKind, writeProxyFiles } from './proxy-files.ts'
 
 export const host = ownAddress()
 
-export async function served(server: Server): Promise<HostPort> {
+export async function served(server: Server, at = host): Promise<HostPort> {
   server.on('connection', (socket) => socket.on('error', () => undefined))
-  await once(server.listen(0, host), 'listening')
+  await once(server.listen(0, at), 'listening')
   onTestFinished(() => void server.close())
-  return { host, port: (server.address() as AddressInfo).port }
+  return { host: at, port: (server.address() as AddressInfo).port }
 }
 
 /** Starts a proxy, and returns what sends a request through it. */

@@ -49,7 +49,7 @@ export class Sequencer {
     return this
   }
 
-  async start(): Promise<Target> {
+  async start(at = host): Promise<Target> {
     const rpc = createServer(({ url = '' }, response) => {
       if (!this.answers) return void response.destroy()
       response.setHeader('date', new Date(Date.now() + this.aheadMs).toUTCString())
@@ -68,7 +68,7 @@ export class Sequencer {
         () => undefined,
       ),
     )
-    return { name: this.name, rpc: await served(rpc), application: await served(application) }
+    return { name: this.name, rpc: await served(rpc, at), application: await served(application, at) }
   }
 
   get state(): string {

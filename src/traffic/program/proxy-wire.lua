@@ -24,7 +24,8 @@ end
 
 local function connect(peer)
   if peer.path then return peer.socket:connect("unix@" .. peer.path) end
-  return peer.socket:connect(peer.host, peer.port)
+  -- With the port apart, the releases of HAProxy disagree about where an IPv6 address ends.
+  return peer.socket:connect(peer.host .. ":" .. peer.port)
 end
 
 -- Sends a request. Returns the status and the headers of the answer, or nothing.
