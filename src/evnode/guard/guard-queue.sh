@@ -6,7 +6,8 @@
 find_claimant() {
   local peer
   for peer in "${peers[@]}"; do
-    if ask_raft "$peer" "$queueQuestion" || ! ask_raft "$peer"; then continue; fi
+    # A peer that starts, or is busy, may miss one question.
+    if ask_raft "$peer" "$queueQuestion" || ! ask_raft "$peer" || ask_raft "$peer" "$queueQuestion"; then continue; fi
     survey_at_once ${#peers[@]}
     (($(grep -c . <<< "$survey") < quorum)) || echo "$peer" > "$volatile/claimant"
   done

@@ -192,6 +192,7 @@ const byScenario: { readonly [Name in keyof typeof scenarios]: readonly Mutant[]
   cutOffLeader: [['observe_lost_majority', ' || 2 * (logged - height) > now - aloneAt', '']],
   unstoredBlock: [['note_left_lead', ' && (($1 >= logged))', '']],
   claimant: [['give_lead', '|| successor=$claimant', '|| :']],
+  missedClaim: [['find_claimant', ' || ask_raft "$peer" "$queueQuestion"; then', '; then']],
   allClocksJump: [['observe_clock', 'set_clock_base "$clockOffset"', ':']],
   futureBlock: [
     ['as_held_leader', 'waits_for_clock', 'false'],

@@ -844,6 +844,20 @@ export const scenarios = {
     expect(electionsStarted(host)).toEqual([0, 1])
   }),
 
+  missedClaim: scenario(
+    'a leader keeps the lead beside a peer that has missed one question',
+    async (host) => {
+      await followsLive(host, 548)
+      await host.elect()
+      await host.rounds(1)
+      let asked = 0
+      host.node.peers[1].admits = ({ from }) => from.id !== 'evha-queue' || ++asked > 1
+      for (let k = 0; k < 60 && asked < 3; k++) await makesBlock(host, 1)
+      expect(asked).toBeGreaterThan(2)
+      expect(host.read('said')).not.toContain('gives the lead back')
+    },
+  ),
+
   allClocksJump: scenario('a leader goes on when the clocks of its peers have jumped too', async (host) => {
     await leads(host)
     host.bootedAt += 200
