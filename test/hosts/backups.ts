@@ -31,11 +31,14 @@ export async function restore(hosts: Hosts, name: string, what: 'homes' | 'machi
 
 /** The recipe of recover.md. The host's DA start height is outside the archive, and moves on. */
 export function backupStages(stage: Stage<Hosts>): void {
+  stage('the sequencer becomes a cluster behind a proxy', async (hosts) => {
+    await withRoute(hosts)
+    await migrates(hosts)
+  })
+
   stage(
     "every store is lost, and a recovery from a follower's archive gets each block that DA has",
     async (hosts) => {
-      await withRoute(hosts)
-      await migrates(hosts)
       const follower = await followerOf(hosts)
       const on = async (command: string) => (await runOnHost(hosts, follower, command)).stdout
       const [home, daStart] = [
