@@ -57,7 +57,7 @@ export function underUsers(stage: Stage<Hosts>): void {
       await makesBlocks(hosts, 'node-1')
       await unnoticed(next, () => expectReport(next, 0, 'replace RUNBOOK', 'replace'))
     }
-    const configs = await onAll(last(hosts), `cat ${homeOf('node-1')}/config/evnode.yaml`)
+    const configs = await onAll(last(hosts), 'cat /var/lib/*/config/evnode.yaml')
     for (const leaver of ['node-2', 'node-3']) expect(configs.join()).not.toContain(addressOf(leaver))
     expect((await check(last(hosts))).blockers).toEqual([])
   })
