@@ -53,16 +53,20 @@ export async function keptStartHeight(context: CommonContext, host: Host): Promi
   return Number(/=(\d+)$/.exec(await runOk(context, host, reads('read the DA start height', read)))?.[1] ?? 0)
 }
 
-/** The last block that a running node counts as included, and its DA height; 0 without one, null when the node does not answer. */
-export async function lastIncluded(context: CommonContext, host: Host) {
-  const block = await counterOf(context, host, counterKeys.included)
-  if (block === null) return null
+/** The last block up to `upTo` that a running node counts as included, and its DA height; 0 without one, null when the node does not answer. */
+export async function lastIncluded(context: CommonContext, host: Host, upTo = Infinity) {
+  const included = await counterOf(context, host, counterKeys.included)
+  if (included === null) return null
+  const block = Math.min(included, upTo)
   const at = block === 0 ? 0 : await counterOf(context, host, counterKeys.daHeightOf(block))
   return at === null ? null : { block, at }
 }
 
 export const includedAt = async (context: CommonContext, host: Host): Promise<number | null> =>
   (await lastIncluded(context, host))?.at ?? null
+
+/** A working keeper is some DA blocks behind; this is an hour of Celestia's. */
+export const staleHeights = 600
 
 /** Headers and data are submitted side by side, so a later block's data may lie some DA heights lower. */
 const dataAheadMax = 10

@@ -6,7 +6,13 @@ import { byCommand, byRestart, jointFindings, submitBlockerIn } from '../../chai
 import { downtimesInWords } from '../../chain/da/forced.ts'
 import { daHostPort } from '../../chain/da/outlook.ts'
 import { cureOfUnsent, falseHeightsInWords, type Late } from '../../chain/da/stalls.ts'
-import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
+import {
+  daStartPlace,
+  keeperFile,
+  setStartHeight,
+  staleHeights,
+  writeDaStart,
+} from '../../chain/da/start-height.ts'
 import { daStartFlag, daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
 import { containerDir, entrypointLine } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
@@ -194,9 +200,6 @@ function repeatedHeader(all: readonly RepeatedHeader[]): Finding[] {
 
 const waitAndCheck = advice`${wait}, and check again`
 const fixAndRestart = advice`${evha('check', { fix: true })}; ${evha('restart')}`
-
-/** A working keeper is some DA blocks behind; this is an hour of Celestia's. */
-const staleHeights = 600
 
 /** A member without a fresh start height reads DA from one that DA will have pruned. */
 function startFindings(

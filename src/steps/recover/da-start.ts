@@ -2,26 +2,28 @@
 // store says where its blocks are (docs/dev/decisions/0012).
 
 import { daOf } from '../../chain/da/headers.ts'
-import { counterOf } from '../../chain/da/progress.ts'
-import { keptStartHeight, startHeightAt, startHeightFor } from '../../chain/da/start-height.ts'
+import {
+  keptStartHeight,
+  lastIncluded,
+  staleHeights,
+  startHeightAt,
+  startHeightFor,
+} from '../../chain/da/start-height.ts'
 import { type DaClient, isPruned } from '../../evnode/da.ts'
-import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { orNull } from '../../step-kit/run-command.ts'
 import { fact, type Host } from '../../step-kit/step.ts'
 import type { RecoverContext } from './survey.ts'
 
-/** A keeper that works is some DA heights behind. Reading from further back would only cost time. */
-const keptBehindMax = 600
 /** DA prunes on while the node starts, and the node asks for a pruned height for ever. */
 const aboveOldest = 2
 
 /** The DA height from which a node finds every block above `block`, or above those that the host's open store has included. */
 export async function daStartOf(context: RecoverContext, host: Host, block = Infinity): Promise<number> {
-  const last = Math.min(block, (await counterOf(context, host, counterKeys.included)) ?? 0)
-  const at = last === 0 ? 0 : ((await counterOf(context, host, counterKeys.daHeightOf(last))) ?? 0)
+  const at = (await lastIncluded(context, host, block))?.at ?? 0
   if (at === 0) return startHeightFor(context, host)
   const [ofStore, kept] = [startHeightAt(0, at), await keptStartHeight(context, host)]
-  const start = kept > 0 && kept >= ofStore - keptBehindMax ? Math.min(kept, ofStore) : ofStore
+  // Reading from a stale height would only cost time.
+  const start = kept > 0 && kept >= ofStore - staleHeights ? Math.min(kept, ofStore) : ofStore
   const da = await orNull(context, () => daOf(context, host))
   return da === null ? start : notPruned(da, fact(context, 'check').daNamespace, start)
 }
