@@ -169,7 +169,8 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
   stage("a backup pauses a follower's client for its last pass, and has none of its keys", (lab) =>
     losesNoTransfer(lab, async () => {
       const out = `${lab.stateDir}/chain.tar`
-      const { stdout } = await expectExit(lab, 0, `backup RUNBOOK --out ${out} --json`)
+      const { stdout, said } = await expectExit(lab, 0, `backup RUNBOOK --out ${out} --json`)
+      for (const last of ['PUBLIC_KEY', out]) expect(said).toContain(` ${last} --state-dir ${lab.stateDir}`)
       const { donor, pausedMs } = JSON.parse(stdout) as { donor: string; pausedMs: number }
       expect([donor === (await leaderOf(lab)), pausedMs > 0]).toEqual([false, true])
       const names = execFileSync('tar', ['-tf', out], { encoding: 'utf8' })

@@ -1,7 +1,10 @@
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { advice, cited, evha, thenResume } from '../../src/base/advice.ts'
+import { stateDirectory } from '../../src/journal/runs.ts'
 import { failureWithRunbook, storedWithRunbook, withRunbook } from '../../src/run/with-runbook.ts'
+
+const usual = stateDirectory()
 
 test('in the text of a journal every command with a runbook gets the state directory, and nothing else does', () => {
   const text =
@@ -12,10 +15,10 @@ test('in the text of a journal every command with a runbook gets the state direc
 })
 
 test('a command of a step names the runbook, so that it can be pasted', () => {
-  expect(storedWithRunbook('`evha repair RUNBOOK node-3`', 'my chain.yaml')).toBe(
+  expect(storedWithRunbook('`evha repair RUNBOOK node-3`', 'my chain.yaml', usual)).toBe(
     "`evha repair 'my chain.yaml' node-3`",
   )
-  expect(storedWithRunbook('evha rehearse STAGING-RUNBOOK --production RUNBOOK', 'a.yaml')).toBe(
+  expect(storedWithRunbook('evha rehearse STAGING-RUNBOOK --production RUNBOOK', 'a.yaml', usual)).toBe(
     'evha rehearse STAGING-RUNBOOK --production a.yaml',
   )
 })
@@ -28,7 +31,7 @@ test('in a failure the path is absolute, because `evha status` repeats it elsewh
     retryable: true,
     hint: evha('check'),
   } as const
-  expect(failureWithRunbook(failure, 'a.yaml').hint).toBe(`evha check ${resolve('a.yaml')}`)
+  expect(failureWithRunbook(failure, 'a.yaml', usual).hint).toBe(`evha check ${resolve('a.yaml')}`)
 })
 
 test.each([
@@ -37,7 +40,7 @@ test.each([
   [false, advice`mend it, or type ${cited('abort')}`, undefined],
 ])('a failure that is retryable: %s, with the hint %s, needs an abort: %s', (retryable, hint, needs) => {
   const failure = { kind: 'failed', message: '', changedAnything: 'no', retryable, hint } as const
-  expect(failureWithRunbook(failure, 'a.yaml').needsAbort).toBe(needs)
+  expect(failureWithRunbook(failure, 'a.yaml', usual).needsAbort).toBe(needs)
 })
 
 test('a comma in a value does not end the command', () => {

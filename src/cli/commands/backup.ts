@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { openArchive } from '../../backup/archive.ts'
-import { evha } from '../../base/advice.ts'
+import { type Advice, evha } from '../../base/advice.ts'
 import { sizeInWords } from '../../base/byte-words.ts'
 import { EvhaError, usage } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
@@ -100,7 +100,8 @@ async function backup(
     const { chainId, height, hash, at, daHeight, checksums, donor } = taken.manifest
     const bytes = Object.values(checksums).reduce((sum, one) => sum + one.bytes, 0)
     const says = `${isPiped ? 'The backup' : out} has ${chainId} up to block ${height}: ${sizeInWords(bytes)} from ${donor.name}.`
-    const save = withRunbook(evha('backup', { out: 'FILE', secrets: 'secrets.age', to: 'PUBLIC_KEY' }), path)
+    const toPaste = (command: Advice) => withRunbook(command, path, shared.stateDir)
+    const save = toPaste(evha('backup', { out: 'FILE', secrets: 'secrets.age', to: 'PUBLIC_KEY' }))
     const aboutSecrets = {
       saved:
         secrets === undefined
@@ -112,10 +113,7 @@ async function backup(
         `  ${save}`,
       ],
     }[taken.secrets]
-    const prove = withRunbook(
-      evha('rehearse', { on: 'USER@SPARE', from: isPiped ? 'FILE' : quote(out) }),
-      path,
-    )
+    const prove = toPaste(evha('rehearse', { on: 'USER@SPARE', from: isPiped ? 'FILE' : quote(out) }))
     return {
       exitCode: 0,
       json: jsonOf('backup', {

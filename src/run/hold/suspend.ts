@@ -65,7 +65,7 @@ export async function refuseSuperseded(
     markPutAway(files, mark)
     throw blocked(
       `the later run ${run} has taken the chain over, so the run ${files.run} stays ended`,
-      withRunbook(advice`${cited('check')} shows what each host needs now`, runbook.path),
+      withRunbook(advice`${cited('check')} shows what each host needs now`, runbook.path, stateDir),
     )
   }
   for (const here of listRuns(stateDir))

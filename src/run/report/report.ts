@@ -33,6 +33,7 @@ export function reportOf(stateDir: string, run?: string): Report {
   const { rounds } = figures
   const cure = cureIn(records)
   const leftOut = leftOutWords(leftOutIn(records), procedure, commandOn('abort', header.run, stateDir))
+  const toPaste = (text: string) => storedWithRunbook(text, runbook.path, stateDir)
   return {
     run: header.run,
     chain: header.chain,
@@ -48,14 +49,12 @@ export function reportOf(stateDir: string, run?: string): Report {
     endedAt: ended?.at ?? null,
     ...notMeasured,
     ...figures,
-    leftBehind: [...(figures.leftBehind ?? []), ...leftOut].map((one) =>
-      storedWithRunbook(one, runbook.path),
-    ),
+    leftBehind: [...(figures.leftBehind ?? []), ...leftOut].map(toPaste),
     ...(rounds === undefined
       ? {}
       : { drill: { ...drillFigures(rounds), earlier: earlierDrill(stateDir, stored) } }),
     ...usersIn(records),
-    notes: notesIn(facts, view.outcome?.went === 'back').map((one) => storedWithRunbook(one, runbook.path)),
+    notes: notesIn(facts, view.outcome?.went === 'back').map(toPaste),
     nodesTotal: runbook.nodes.length,
     forks,
     approvals: records.flatMap(approvalIn),

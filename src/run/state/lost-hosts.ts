@@ -6,7 +6,7 @@ import { viewOf } from '../../machine/decider.ts'
 import { type WayOut, wayOut } from '../../machine/way-out.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Host } from '../../step-kit/step.ts'
-import { commandOn, stateDirOption } from '../command-on.ts'
+import { commandOn } from '../command-on.ts'
 import type { Procedure } from '../procedure.ts'
 import { withRunbook } from '../with-runbook.ts'
 import type { OpenRun } from './open-run.ts'
@@ -81,7 +81,7 @@ export async function withWayOut(
   )
   const maySpare = isAbort && !procedure.hasRollback && procedure.steps[work ?? '']?.withoutLost !== undefined
   if (silent.length === 0 && maySpare) {
-    const command = commandFor('abort --lost', run, '--lost NAME')
+    const command = commandFor('abort --lost', run, 'NAME')
     return { ...failure, hint: `${failure.hint}. To leave out a host that cannot be fixed: \`${command}\`` }
   }
   if (silent.length === 0 || tags.has('untouched')) return failure
@@ -93,13 +93,12 @@ export async function withWayOut(
   })
   if (way === null) return failure
   const are = silent.length === 1 ? 'is' : 'are'
-  const command = commandFor(way, run, `--lost ${silent.join(',')}`)
+  const command = commandFor(way, run, silent.join(','))
   return { ...failure, hint: `${failure.hint}. If ${silent.join(', ')} ${are} lost for good: \`${command}\`` }
 }
 
 function commandFor(way: WayOut, { runbook, files, stateDir }: OpenRun, lost: string): string {
-  if (way === 'recover --lost')
-    return `${withRunbook(evha('recover'), runbook.path)} ${lost}${stateDirOption(stateDir)}`
+  if (way === 'recover --lost') return withRunbook(evha('recover', { lost }), runbook.path, stateDir)
   const command = commandOn(way === 'resume --lost' ? 'resume' : 'abort', files.run, stateDir)
-  return way === 'abort' ? command : `${command} ${lost}`
+  return way === 'abort' ? command : `${command} --lost ${lost}`
 }
