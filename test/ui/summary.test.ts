@@ -17,6 +17,20 @@ Seen 2026-01-31 12:03:04 UTC: the cluster produces, block 48300: 5 of 5 nodes an
 `)
 })
 
+test.each([
+  ['migrated', 48_214, /\n {2}downtime +5\.1 s, and up to 45\.1 s with the stall that followed\n/],
+  ['rolledBack', 48_214, /rollback downtime +5\.1 s, and up to 45\.1 s with the stall that followed\n/],
+  ['migrated', 48_215, /\n {2}downtime +5\.1 s\n/],
+] as const)(
+  '%s, with a stall after block %i: it counts if it may hide the first block',
+  (outcome, lastHeight, row) => {
+    const stalls = [{ lastHeight, lastBlockAt: '2026-01-31T12:02:05.120Z', durationMs: 40_000 }]
+    const endedBy = outcome === 'migrated' ? 'cluster' : 'rollback'
+    const standstills = migrated.standstills.map((one) => ({ ...one, endedBy }) as const)
+    expect(summaryText({ ...migrated, outcome, stalls, standstills }, plain, 100)).toMatch(row)
+  },
+)
+
 test('figures from stand-ins are labelled as such', () => {
   expect(summaryText({ ...migrated, standIn: true })).toContain('The nodes were simulated by the lab')
 })

@@ -2,8 +2,9 @@ import type { Report } from '../../run/api.ts'
 import { migration } from '../../run/procedures/migrate.ts'
 import type { FullReport } from '../../run/report/full-report.ts'
 import type { Row } from '../columns.ts'
-import { counted, duration, time } from '../figures.ts'
+import { counted, time } from '../figures.ts'
 import { outcomeSentence } from '../text/outcome.ts'
+import { downtimeInWords } from './result-rows.ts'
 
 /** The result of a run for a reader who does not know evha's terms. */
 export function resultSentence(full: Pick<FullReport, 'report' | 'source'>): string {
@@ -33,11 +34,13 @@ const voting = ({ nodesVoting, nodesTotal }: Report): string =>
   nodesVoting === null || nodesVoting === nodesTotal ? '' : `, of which ${nodesVoting} vote`
 
 /** The last downtime, because the result depends on it. */
-function reportedDowntime({ standstills }: Report): string {
-  const last = standstills.at(-1)?.durationMs ?? null
-  if (last === null) return 'was down for an unknown time'
-  if (standstills.length === 1) return `was down for ${duration(last)}`
-  return `was down ${standstills.length} times, the last time for ${duration(last)}`
+function reportedDowntime(report: Report): string {
+  const { standstills } = report
+  const { lastHeight = null, durationMs = null } = standstills.at(-1) ?? {}
+  if (durationMs === null) return 'was down for an unknown time'
+  const last = downtimeInWords(report, lastHeight, durationMs)
+  if (standstills.length === 1) return `was down for ${last}`
+  return `was down ${standstills.length} times, the last time for ${last}`
 }
 
 function alone({ report: { producing }, source }: Pick<FullReport, 'report' | 'source'>): string {

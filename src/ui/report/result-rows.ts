@@ -53,10 +53,24 @@ const votingRow = ({ nodesVoting, nodesTotal, failure }: Report): Row => [
     : `${nodesVoting} of ${nodesTotal}${failure === null ? '' : ', counted before the failure'}`,
 ]
 
+/**
+ * A block has the time at which its making began. So when a stall follows the first block after a downtime, users may
+ * have seen that block only at the stall's end.
+ */
+export function downtimeInWords(
+  { stalls = [] }: Report,
+  lastHeight: number | null,
+  ms: number | null,
+): string {
+  const next = stalls.find((one) => one.lastHeight - 1 === lastHeight)
+  if (ms === null || next === undefined) return span(ms)
+  return `${duration(ms)}, and up to ${duration(ms + next.durationMs)} with the stall that followed`
+}
+
 const gapRows = (report: Report): Row[] => [
   ['last old height', number(report.lastOldHeight)],
   ['first cluster height', number(report.firstClusterHeight)],
-  ['downtime', span(report.gapMs)],
+  ['downtime', downtimeInWords(report, report.lastOldHeight, report.gapMs)],
   ["evha's own part", span(report.ownOverheadMs)],
   ...(report.operatorWaitMs === 0
     ? []
@@ -142,7 +156,10 @@ function rollbackRows(report: Report): Row[] {
   return [
     [report.outcome === 'recovered' ? 'last height before' : 'last cluster height', number(height)],
     ['first height after', number(height === null ? null : height + 1)],
-    [report.outcome === 'recovered' ? 'downtime' : 'rollback downtime', span(last?.durationMs ?? null)],
+    [
+      report.outcome === 'recovered' ? 'downtime' : 'rollback downtime',
+      downtimeInWords(report, height, last?.durationMs ?? null),
+    ],
     // A recovery does not watch the hosts that it cannot reach.
     ...(report.outcome === 'recovered' ? [] : [[forksLabel, forks(report)] satisfies Row]),
     ...clients(report),
