@@ -20,9 +20,13 @@ export const intakesAmong = (ports: readonly NamedPort[]): readonly NamedPort[] 
       purpose === undefined && !(inside?.isPublished === false && isLocalhost(host)),
   )
 
-/** Of several ports of the application, one that is in use. */
+/** Of several ports of the application, one that is in use, or else one that its host offers. */
 export const likeliestPort = (intakes: readonly OpenPort[]): number | null =>
-  (intakes.find(({ talkers }) => talkers.length > 0) ?? intakes[0])?.port ?? null
+  (
+    intakes.find(({ talkers }) => talkers.length > 0) ??
+    intakes.find(({ inside }) => inside?.isPublished !== false) ??
+    intakes[0]
+  )?.port ?? null
 
 /** The port as a client writes it; `address` is that of the node's host. */
 export const portInWords = ({ host, port, inside }: OpenPort, address: string): string =>

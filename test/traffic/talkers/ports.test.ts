@@ -14,6 +14,7 @@ import {
   readClientPeers,
   readSockets,
 } from '../../../src/traffic/talkers/ports.ts'
+import { likeliestPort } from '../../../src/traffic/talkers/talkers.ts'
 import { freePort } from '../../free-ports.ts'
 
 /** Runs the real script with programs that answer for systemd and Docker. */
@@ -105,4 +106,13 @@ test("the node's own ports are those that are switched on", () => {
   const all =
     'raft: { enable: true, raft_addr: "10.0.0.1:5001" }\ninstrumentation: { prometheus: true, pprof: true }'
   expect([...namedPorts(readConfig(all)).keys()]).toEqual([7331, 7676, 5001, 26660, 6060])
+})
+
+test("of a container's ports the application's is the one in use, or else a published one", () => {
+  const sockets = 'container\nlisten 00000000:1F90\nlisten 00000000:2382\n'
+  const published = `${sockets}published 9090/tcp -> 0.0.0.0:19090\n`
+  const used = `${published}talker 00000000:1F90 0200000A\n`
+  expect([sockets, published, used].map((one) => likeliestPort(readSockets(one)))).toEqual([
+    8080, 19_090, 8080,
+  ])
 })

@@ -262,8 +262,8 @@ async function askPeers(terminal: Terminal, beside = 1): Promise<string[]> {
 async function askProxy(terminal: Terminal, port: number): Promise<string | undefined> {
   if (whyNotAsked(terminal) !== null) return undefined
   talk([
-    `Users send to port ${port} now. A cluster needs a proxy that follows its leader.`,
-    `Name a host for it, or type none. Enter puts one on each node, at port ${besideNode(port)}.`,
+    'A cluster needs a proxy that follows its leader. Name a host for it, or type none.',
+    `It will have port ${port}. Enter puts one on each node instead, at port ${besideNode(port)}.`,
     'A proxy listens on every address of its host.',
   ])
   return asked(terminal, '--proxy', 'where should the proxy run', 'nodes')
