@@ -2,7 +2,7 @@
 // The chain has one full node, and HAProxy on the host of DA. evha and the hand-tuned script take turns, each on a new chain with
 // the same users. The script's migration is the baseline for both of evha's downtimes. With `--later` one more cluster gets two
 // later leaders by `evha restart`, and then three failovers by `evha drill`. With `--outage` nobody migrates: see users-outage.ts.
-// With `--against` the evha of that commit takes a turn too.
+// With each `--against` the evha of that commit takes a turn too.
 
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -27,7 +27,7 @@ const { values, positionals } = parseArgs({
     rates: { type: 'string', default: '10,200' },
     members: { type: 'string', default: '3' },
     later: { type: 'boolean', default: false },
-    against: { type: 'string' },
+    against: { type: 'string', multiple: true, default: [] },
     outage: { type: 'boolean', default: false },
   },
 })
@@ -47,8 +47,10 @@ interface Rollback extends Round {
   readonly beginsMs: number
 }
 
-const earlier = values.against === undefined ? undefined : await releasedEvha(values.against)
-if (earlier !== undefined) process.once('exit', earlier.remove)
+const earlier = await Promise.all(
+  values.against.map(async (commit) => ({ commit, ...(await releasedEvha(commit)) })),
+)
+for (const { remove } of earlier) process.once('exit', remove)
 
 const exits = { done: 0, atGate: 4, wentBack: 5 } as const
 
@@ -149,19 +151,19 @@ async function atRate(hosts: Hosts, rate: number): Promise<string[]> {
     turnOf('evha', hosts, migrations, rollbacks),
     async () => record(scripts, handTuned.name, await measureScript(hosts, rate)),
   ]
-  const [earlierMigrations, earlierRollbacks]: [Round[], Rollback[]] = [[], []]
-  if (earlier !== undefined) {
-    const on = hostsOf(members, hosts.stateDir, { main: earlier.main, evhaMs: 600_000 })
-    turns.push(turnOf(`${values.against}`, on, earlierMigrations, earlierRollbacks))
-  }
+  const others = earlier.map(({ commit, main }) => {
+    const [there, back]: [Round[], Rollback[]] = [[], []]
+    turns.push(turnOf(commit, hostsOf(members, hosts.stateDir, { main, evhaMs: 600_000 }), there, back))
+    return { commit, there, back }
+  })
   for (let k = 0; k < rounds; k++)
     // Each way goes first in half of the rounds, because the machine's speed drifts.
     for (const turn of k % 2 === 0 ? turns : turns.toReversed()) await turn()
   summary(rate, 'evha, migration', migrations)
   summary(rate, 'evha, rollback', rollbacks)
-  if (earlier !== undefined) {
-    summary(rate, `${values.against}, migration`, earlierMigrations)
-    summary(rate, `${values.against}, rollback`, earlierRollbacks)
+  for (const { commit, there, back } of others) {
+    summary(rate, `${commit}, migration`, there)
+    summary(rate, `${commit}, rollback`, back)
   }
   summary(rate, handTuned.name, scripts)
   const later = values.later ? await measureLater(hosts, rate) : undefined
